@@ -1,8 +1,5 @@
 package sfo.it.harness;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.URI;
@@ -17,8 +14,10 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Wait;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
 import sfo.testing.Ports;
@@ -45,14 +44,12 @@ public final class Browser implements AutoCloseable {
         this.url = "http://127.0.0.1:" + port;
     }
 
-    /**
-     * The driver runs on this machine's loopback and reaches the browser through a pipe.
-     *
-     * @param where wraps the browser's command line, for example to enter an appliance's namespaces
-     */
-    public static Browser start(Path directory, UnaryOperator<List<String>> where) throws IOException {
-        Files.createDirectories(directory);
-        String command = where.apply(List.of(Exec.find("chromium").orElseThrow().toString())).stream()
+    /** Starts a browser on an appliance. The driver runs on this machine's loopback and reaches it through a pipe. */
+    public static Browser start(Node node) throws IOException {
+        Path directory = Files.createDirectories(node.home().resolveSibling("browser"));
+        String command = node
+                .command(List.of(Exec.find("chromium").orElseThrow().toString()))
+                .stream()
                 .map(argument -> "'" + argument.replace("'", "'\\''") + "'")
                 .collect(Collectors.joining(" "));
         Path launcher = Files.writeString(directory.resolve("chromium"), "#!/bin/sh\nexec " + command + " \"$@\"\n");
@@ -66,17 +63,22 @@ public final class Browser implements AutoCloseable {
         try {
             browser.createSession(launcher, directory.resolve("profile"));
             return browser;
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | AssertionError e) {
             browser.close();
             throw e;
         }
     }
 
+    private boolean isReady() {
+        try {
+            return send(request("/status")).path("ready").asBoolean();
+        } catch (IOException notListeningYet) {
+            return false;
+        }
+    }
+
     private void createSession(Path launcher, Path profile) throws IOException {
-        await("chromedriver is ready")
-                .atMost(LIMIT)
-                .ignoreExceptionsInstanceOf(IOException.class)
-                .until(() -> send(request("/status")).path("ready").asBoolean());
+        Wait.until("chromedriver is ready", this::isReady);
         List<String> arguments = new ArrayList<>(List.of(
                 "--headless",
                 "--disable-gpu",
@@ -139,12 +141,10 @@ public final class Browser implements AutoCloseable {
 
     /** Waits until the matching elements show all of these texts. */
     public void awaitText(String selector, String... texts) {
-        await().atMost(LIMIT)
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(200))
-                .untilAsserted(() -> assertThat(text(selector))
-                        .as("%s on the page:%n%s%n", selector, text("main"))
-                        .contains(texts));
+        Wait.until(
+                selector + " shows " + List.of(texts),
+                () -> Map.entry(text(selector), text("main")),
+                seen -> Stream.of(texts).allMatch(seen.getKey()::contains));
     }
 
     public void click(String selector) throws IOException {
@@ -178,9 +178,10 @@ public final class Browser implements AutoCloseable {
         return errors;
     }
 
-    public void screenshot(Path file) throws IOException {
-        Files.write(
-                file, Base64.getDecoder().decode(send(request("/screenshot")).asText()));
+    /** Saves {@code target/dashboard/NAME.png}. */
+    public void screenshot(String name) throws IOException {
+        byte[] png = Base64.getDecoder().decode(send(request("/screenshot")).asText());
+        Files.write(Files.createDirectories(Path.of("target", "dashboard")).resolve(name + ".png"), png);
     }
 
     private JsonNode post(String path, Map<String, ?> body) throws IOException {

@@ -19,93 +19,70 @@ import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.Sfo;
-import sfo.agent.lab.Workload;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
 import sfo.testing.LongTest;
 
-/** Certificates that really expire are renewed under a writing client. Every link is then made anew. */
+/** Certificates that really expire are renewed under a writing client. Every link then reconnects. */
 @Tag("I4")
 @LongTest
-class CertificateRenewalIT extends LabStories {
+class CertificateRenewalIT extends Scenario {
     private static final Duration LIFE = Duration.ofSeconds(90);
-
-    /** The daemons of such a volume reconnect without their agents, with the certificates that they hold. */
-    @Override
-    String volume() {
-        return "--size 96M --on-link-loss block";
-    }
-
-    /** Appliance a has the CA's key, and b has its own copy of the CA's certificate. */
-    @Override
-    void beforeTheyStart() throws IOException {
-        Path peers = Files.writeString(lab.folder().resolve("a/peers.conf"), "");
-        edit(
-                "a",
-                "kernel-nbd",
-                "join { peers-file = \"" + peers + "\", authority-key = \"" + key("ca.key") + "\" }\nkernel-nbd");
-        Files.copy(key("ca.crt"), key("ca-of-b.crt"));
-        edit("b", "/ca.crt", "/ca-of-b.crt");
-    }
-
-    private void edit(String appliance, String from, String to) throws IOException {
-        Path settings = lab.folder().resolve(appliance).resolve("sfo.conf");
-        Files.writeString(settings, Files.readString(settings).replace(from, to));
-    }
-
-    private Path key(String file) {
-        return lab.folder().resolve("keys").resolve(file);
-    }
 
     @Test
     void everyLinkReconnectsAfterThePreviousCertificatesHaveExpired() throws Exception {
+        // The daemons of a blocking volume reconnect without their agents, with the certificates that they hold.
+        create(localServers().volume("--size 96M --on-link-loss block"));
+        Path peers = Files.createFile(a.home().resolve("peers.conf"));
+        a.addSettings("sfo.join { peers-file = \"%s\", authority-key = \"%s\" }".formatted(peers, key("ca.key")));
+        Files.copy(key("ca.crt"), key("ca-of-b.crt"));
+        b.editSettings(text -> text.replace("/ca.crt", "/ca-of-b.crt"));
+        cluster.serve();
+
         Instant expiry = Instant.now().plus(LIFE);
         String authority = shortLived("ca", expiry);
-        for (String appliance : Lab.APPLIANCES) {
-            sfo.must(appliance, "cert", "renew", "--from", shortLived(appliance, expiry), "--authority", authority);
+        for (Node node : cluster.nodes()) {
+            node.sfo.must("cert renew --from", shortLived(node.name(), expiry), "--authority", authority);
         }
         // The daemons of both volumes read the short-lived certificates.
-        onA("cdp resync demo/tank -y");
-        onA("cdp create demo/solo --size 32M");
-        awaitMirrors("a", "b");
-        Workload client = client("records");
-        awaitMore(client, 20);
-        assertThat(check()).contains("CERTIFICATE-EXPIRING", "on b, run: sfo cert renew");
-        long switches = switches("a");
+        a.sfo.must("cdp resync demo/tank -y");
+        a.sfo.must("cdp create demo/solo --size 32M");
+        cluster.awaitMirrors(a, b);
+        RunningClient writer = cluster.startWriter("records");
+        writer.awaitWrites(20);
+        assertThat(b.sfo.check().out()).contains("CERTIFICATE-EXPIRING", "on b, run: sfo cert renew");
 
-        assertThat(sfo.must("b", "cert", "renew")).contains("signed on a");
-        sfo.must("a", "cert", "renew");
-        until("the primary has changed its connection", () -> switches("a") > switches);
-        awaitMore(client, 20);
-        assertThat(Sfo.replicating(sfo.status("a"), "PRIMARY")).isTrue();
-        assertThat(check()).doesNotContain("CERTIFICATE-EXPIRING");
+        long switches = switches(a);
+        assertThat(b.sfo.text("cert renew")).contains("signed on a");
+        a.sfo.must("cert renew");
+        until("the primary has changed its connection", () -> switches(a) > switches);
+        writer.awaitWrites(20);
+        assertThat(a.sfo.status().replicatesAs("PRIMARY")).isTrue();
+        assertThat(b.sfo.check().out()).doesNotContain("CERTIFICATE-EXPIRING");
         until("the previous certificates have expired", () -> Instant.now().isAfter(expiry.plusSeconds(1)));
 
         // The restart makes new hello and cluster connections to a, whose agent has run all along.
-        lab.killAgent("b");
-        lab.unplug("b");
-        sfo.await("a", "writes wait", LIMIT, s -> s.findValuesAsText("sync").containsAll(List.of("BLOCKED", "SOLO")));
-        lab.plug("b");
-        lab.startAgent("b");
-        sfo.await("a", "both are members", LIMIT, Sfo::allUp);
-        awaitMirrors("a", "b");
-        awaitMore(client, 20);
-        assertThat(switches("b")).isPositive();
-
-        sfo.awaitDone("b", LIMIT, "move", Lab.GROUP, "--dry-run");
-        sfo.must("b", "move", Lab.GROUP, "--to", "b");
-        awaitMore(client, 20);
-        assertNothingLost(client);
+        b.killAgent();
+        lan().unplug(b);
+        a.sfo.await("writes wait", s -> s.json().findValuesAsText("sync").containsAll(List.of("BLOCKED", "SOLO")));
+        lan().plug(b);
+        cluster.start();
+        cluster.awaitMirrors(a, b);
+        writer.awaitWrites(20);
+        assertThat(switches(b)).isPositive();
+        b.sfo.whenReady("move demo --to b");
+        writer.awaitWrites(20);
+        writer.assertNothingLost();
     }
 
-    private String check() throws IOException {
-        return type("b", "check", Lab.GROUP, "--json").out();
+    private Path key(String file) {
+        return cluster.folder().resolve("keys").resolve(file);
     }
 
-    private long switches(String appliance) throws IOException {
-        return Files.readAllLines(lab.log(appliance)).stream()
-                .filter(line -> line.contains("demo/tank now uses the renewed certificate"))
-                .count();
+    private static long switches(Node node) {
+        String message = "demo/tank now uses the renewed certificate";
+        return node.log().lines().filter(line -> line.contains(message)).count();
     }
 
     /** Returns the path of a copy of {@code NAME.crt} with this expiry. */

@@ -1,56 +1,59 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static sfo.it.scenario.HostFiles.LETTER;
+import static sfo.it.scenario.HostFiles.backingFile;
+import static sfo.it.scenario.HostFiles.writeLetter;
 
 import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
 import sfo.testing.LongTest;
 
 /** An administrator mounts or overwrites a backing file, which the kernel cannot refuse. */
 @LongTest
-class ChangedBackingIT extends AdminScenario {
+class ChangedBackingIT extends Scenario {
+    private static final String CHANGED = "BACKING-CHANGED";
+
     @Test
     void changedBackingIsReportedAndRepaired() throws Exception {
-        writeLetter("a", "before");
-        mountReplica();
-        assertThat(expect(3, "b", "check demo").codes()).contains("BACKING-CHANGED");
-        assertThat(expect(3, "a", "check demo").codes()).contains("BACKING-CHANGED");
-        shell("b", "rm -r /run/look/before; umount /run/look");
-        writeLetter("a", "after");
-        awaitRepaired("a", "b");
+        serve(localServers());
+        writeLetter(a, "before");
+        b.sh("mkdir /run/look; mount " + backingFile(b) + " /run/look");
+        b.sfo.refused(CHANGED, "check demo");
+        a.sfo.refused(CHANGED, "check demo");
+        b.sh("rm -r /run/look/before; umount /run/look");
+        writeLetter(a, "after");
+        awaitRepaired(a, b);
 
-        shell("a", "mv " + image("a") + " " + image("a") + ".aside");
-        assertThat(expect(3, "a", "move demo").codes()).contains("BACKING-UNUSABLE");
-        shell("a", "mv " + image("a") + ".aside " + image("a"));
+        Path file = backingFile(a);
+        a.sh("mv %s %1$s.aside".formatted(file));
+        a.sfo.refused("BACKING-UNUSABLE", "move demo");
+        a.sh("mv %s.aside %1$s".formatted(file));
 
-        String oneBlock = " bs=4096 count=1 status=none ";
-        long block = Files.size(image("a")) / 4096 - 1;
-        shell("a", "echo stray | dd conv=notrunc of=" + image("a") + oneBlock + "seek=" + block);
-        await().atMost(LIMIT).until(() -> check("a").contains("BACKING-CHANGED"));
-        expect(0, "a", "move demo");
-        assertThat(shell("b", "cd " + TANK + "; cat before/letter after/letter"))
-                .isEqualTo("kept\nkept\n");
-        awaitRepaired("b", "a");
-        assertThat(shell("a", "dd if=" + image("a") + oneBlock + "skip=" + block))
-                .doesNotContain("stray");
+        long block = Files.size(file) / 4096 - 1;
+        a.sh("echo stray | dd conv=notrunc bs=4096 count=1 of=" + file + " seek=" + block);
+        a.sfo.awaitCheck(check -> check.codes().contains(CHANGED));
+        a.sfo.must("move demo");
+        assertThat(b.sh("cd " + TANK + "; cat before/letter after/letter")).isEqualTo(LETTER + LETTER);
+        awaitRepaired(b, a);
+        assertThat(a.sh("dd bs=4096 count=1 if=" + file + " skip=" + block)).doesNotContain("stray");
 
-        fail("b", "a");
-        shell("a", "mkdir /run/look; mount " + image("a") + " /run/look; umount /run/look");
-        await().atMost(LIMIT).until(() -> check("a").contains("BACKING-CHANGED"));
-        assertThat(expect(3, "a", "failover demo").codes()).contains("BACKING-CHANGED");
-        expect(0, "a", "failover demo --accept-loss");
-        lab.powerOn("b");
-        awaitRepaired("a", "b");
+        b.cutPower();
+        a.sfo.awaitDryRun("failover demo --accept-loss");
+        a.sh("mkdir /run/look; mount " + file + " /run/look; umount /run/look");
+        a.sfo.awaitCheck(check -> check.codes().contains(CHANGED));
+        a.sfo.refused(CHANGED, "failover demo");
+        a.sfo.must("failover demo --accept-loss");
+        b.start();
+        awaitRepaired(a, b);
     }
 
-    private void mountReplica() throws Exception {
-        shell("b", "mkdir /run/look; mount " + image("b") + " /run/look");
-    }
-
-    private void awaitRepaired(String active, String standby) throws Exception {
-        await().atMost(LIMIT).until(() -> !check(active).contains("BACKING-CHANGED"));
-        awaitMirrors(active, standby);
-        sfo.awaitDone(active, LIMIT, "move", "demo", "--dry-run");
+    private void awaitRepaired(Node active, Node standby) {
+        active.sfo.awaitCheck(check -> !check.codes().contains(CHANGED));
+        cluster.awaitMirrors(active, standby);
+        active.sfo.awaitDryRun("move demo");
     }
 }

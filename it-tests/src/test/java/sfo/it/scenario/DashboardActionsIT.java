@@ -3,83 +3,57 @@ package sfo.it.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.Sfo;
+import sfo.it.cluster.Scenario;
 import sfo.it.harness.Browser;
-import sfo.it.harness.Labs;
-import sfo.protocol.json.Json;
+import sfo.it.harness.Reply;
 import sfo.testing.LongTest;
 
 /** An operator with only a browser runs a drill, maintenance, a failover and an undo on b. */
 @LongTest
 @SuppressWarnings("NullAway.Init")
-class DashboardActionsIT extends LabStories {
+class DashboardActionsIT extends Scenario {
     private static final String REASON = "<b>power</b> --accept-loss";
-    private static final Path SCREENSHOTS = Path.of("target", "dashboard");
 
     private Browser browser;
 
-    @BeforeAll
-    static void withChromium() throws Exception {
-        Labs.assumePossible("chromium", "chromedriver");
-        Files.createDirectories(SCREENSHOTS);
-    }
-
-    @Override
-    void beforeTheyStart() throws IOException {
-        Files.writeString(
-                lab.folder().resolve("b/sfo.conf"),
-                "sfo.http.listen = \"127.0.0.1:7802\"\n",
-                StandardOpenOption.APPEND);
-    }
-
     @Test
     void everyActionShowsItsPlanAndIsInTheHistory() throws Exception {
-        try (Browser started = Browser.start(lab.folder().resolve("browser"), argv -> lab.inside("b", argv))) {
-            browser = started;
-            browser.emulate(1200, 800, "light");
-            browser.open("http://127.0.0.1:7802/");
-            browser.awaitText(".verdict", "b is ready to take over demo");
-            assertThat(browser.count("[data-action]")).as("off by default").isZero();
+        create(localServers().tools("chromium", "chromedriver"));
+        b.addSettings("sfo.http.listen = \"127.0.0.1:7802\"");
+        cluster.serve();
+        browser = cluster.closeAtEnd(Browser.start(b));
+        browser.emulate(1200, 800, "light");
+        browser.open("http://127.0.0.1:7802/");
+        browser.awaitText(".verdict", "b is ready to take over demo");
+        assertThat(browser.count("[data-action]")).as("off by default").isZero();
 
-            logsIn(Json.MAPPER
-                    .readTree(sfo.must("a", "dashboard", "set", "--actions", "on", "--json"))
-                    .at("/body/operatorToken")
-                    .asText());
-            confirm();
-            act("move", "sfo move demo --to b");
-            awaitMirrors("b", "a");
-            act("undo", "sfo undo demo");
-            awaitMirrors("a", "b");
-            open("maintenance-on");
-            aChangedPlanIsShownInsteadOfRun();
-            act("maintenance-off", "sfo maintenance off a");
-            goHome();
+        Reply enabled = a.sfo.must("dashboard set --actions on");
+        logsIn(enabled.json().at("/body/operatorToken").asText());
+        confirm();
+        act("move", "sfo move demo --to b");
+        cluster.awaitMirrors(b, a);
+        act("undo", "sfo undo demo");
+        cluster.awaitMirrors(a, b);
+        open("maintenance-on");
+        aChangedPlanIsShownInsteadOfRun();
+        act("maintenance-off", "sfo maintenance off a");
+        cluster.failBack(b);
 
-            failsOverOnAPhone();
-            showsThePlanOfAPluginChange();
+        failsOverOnAPhone();
+        showsThePlanOfAPluginChange();
 
-            browser.open("http://127.0.0.1:7802/#history");
-            browser.awaitText(
-                    ".page",
-                    "Dashboard failover of demo",
-                    "Dashboard drill of demo",
-                    "Dashboard maintenance off",
-                    REASON);
-            assertThat(browser.count(".page b")).isZero();
-            assertThat(Json.MAPPER.readTree(sfo.must("b", "history", "--json")).findParents("operator"))
-                    .filteredOn(entry -> entry.path("kind").asText().equals("failover"))
-                    .extracting(entry -> entry.path("operator").asText())
-                    .singleElement()
-                    .asString()
-                    .contains("dashboard at 127.0.0.1");
-            assertThat(browser.errors()).isEmpty();
-        }
+        browser.open("http://127.0.0.1:7802/#history");
+        browser.awaitText(
+                ".page", "Dashboard failover of demo", "Dashboard drill of demo", "Dashboard maintenance off", REASON);
+        assertThat(browser.count(".page b")).isZero();
+        assertThat(b.sfo.must("history").json().findParents("operator"))
+                .filteredOn(entry -> entry.path("kind").asText().equals("failover"))
+                .extracting(entry -> entry.path("operator").asText())
+                .singleElement()
+                .asString()
+                .contains("dashboard at 127.0.0.1");
+        assertThat(browser.errors()).isEmpty();
     }
 
     private void logsIn(String token) throws IOException {
@@ -88,7 +62,7 @@ class DashboardActionsIT extends LabStories {
                         .asBoolean())
                 .as("the cluster drawing fits")
                 .isTrue();
-        browser.screenshot(SCREENSHOTS.resolve("actions-laptop.png"));
+        browser.screenshot("actions-laptop");
         browser.click("[data-action=drill]");
         browser.press("wrong" + Browser.ENTER);
         until(
@@ -100,11 +74,11 @@ class DashboardActionsIT extends LabStories {
 
     private void aChangedPlanIsShownInsteadOfRun() throws IOException {
         browser.awaitText(".dialog", "sfo maintenance on a", "Confirm");
-        sfo.awaitDone("a", LIMIT, "move", Lab.GROUP, "--to", "b", "-y");
-        awaitMirrors("b", "a");
+        a.sfo.whenReady("move demo --to b");
+        cluster.awaitMirrors(b, a);
         browser.press("first try" + Browser.ENTER);
         until("the new plan is shown", () -> browser.count(".dialog [role=alert]") == 1);
-        assertThat(Sfo.group(sfo.status("b")).at("/definition/maintenance")).isEmpty();
+        assertThat(b.sfo.status().group().at("/definition/maintenance")).isEmpty();
         assertThat(browser.count(".dialog [name=reason]:focus"))
                 .as(browser.text(".dialog"))
                 .isOne();
@@ -113,9 +87,10 @@ class DashboardActionsIT extends LabStories {
 
     private void failsOverOnAPhone() throws IOException {
         browser.emulate(360, 740, "dark");
-        withoutA();
+        a.cutPower();
+        b.sfo.awaitDryRun("failover demo");
         browser.awaitText(".actions", "Fail over demo to b");
-        browser.screenshot(SCREENSHOTS.resolve("actions-phone.png"));
+        browser.screenshot("actions-phone");
         open("failover");
         browser.awaitText(".dialog", "Promote volume tank", "Confirm");
         assertThat(browser.evaluate("document.querySelector('.dialog').getBoundingClientRect().bottom")
@@ -123,9 +98,9 @@ class DashboardActionsIT extends LabStories {
                 .isLessThanOrEqualTo(740);
         assertThat(browser.evaluate("document.documentElement.scrollWidth").asInt())
                 .isEqualTo(360);
-        browser.screenshot(SCREENSHOTS.resolve("plan-phone.png"));
+        browser.screenshot("plan-phone");
         confirm();
-        assertThat(serves("b")).isTrue();
+        assertThat(b.sfo.status().serves()).isTrue();
     }
 
     /** The lab shares this machine's packages, so the one change that is asked for is one that must be refused. */
@@ -136,7 +111,7 @@ class DashboardActionsIT extends LabStories {
         browser.click("[data-plugin=SmbServer]");
         browser.awaitText(".dialog", "sfo plugin remove SmbServer");
         assertThat(browser.count(".dialog [type=submit]")).isZero();
-        browser.screenshot(SCREENSHOTS.resolve("plugin-laptop.png"));
+        browser.screenshot("plugin-laptop");
         browser.click(".dialog footer button");
     }
 
@@ -147,7 +122,7 @@ class DashboardActionsIT extends LabStories {
     }
 
     private void act(String action, String command) throws IOException {
-        sfo.awaitDone("b", LIMIT, (command.substring("sfo ".length()) + " --dry-run").split(" ", -1));
+        b.sfo.awaitDryRun(command.substring("sfo ".length()));
         open(action);
         browser.awaitText(".dialog", command, "Confirm");
         confirm();

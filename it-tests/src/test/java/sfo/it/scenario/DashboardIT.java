@@ -5,70 +5,51 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.List;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Lab;
+import sfo.it.cluster.Scenario;
 import sfo.it.harness.Browser;
-import sfo.it.harness.Labs;
+import sfo.it.harness.Reply;
 import sfo.testing.LongTest;
 
 /** An operator watches the dashboard of b in Chromium, and types the commands that it suggests. */
 @LongTest
 @SuppressWarnings("NullAway.Init")
-class DashboardIT extends LabStories {
+class DashboardIT extends Scenario {
     private static final String COMMENT = "<img src=x onerror=alert(1)><b>Scans</b> & more";
     private static final String REASON = "<script>alert(2)</script><b>power supply</b> of a";
     private static final String VERDICT = ".verdict h2";
     private static final String NEXT = ".verdict .next code";
     private static final String READINESS = "[aria-label='Failover readiness']";
     private static final String PROTECTION = "[aria-label='Protection']";
-    private static final Path SCREENSHOTS = Path.of("target", "dashboard");
 
     private Browser browser;
 
-    @BeforeAll
-    static void withChromium() throws Exception {
-        Labs.assumePossible("chromium", "chromedriver");
-        Files.createDirectories(SCREENSHOTS);
-    }
-
-    @Override
-    void beforeTheyStart() throws IOException {
-        Files.writeString(
-                lab.folder().resolve("b/sfo.conf"),
-                "sfo.http { listen = \"127.0.0.1:7802\", names = [ \"" + Browser.HOST + "\" ] }\n",
-                StandardOpenOption.APPEND);
-    }
-
     @Test
     void followsAPowerCutFailoverAndUndoAndReportsALostAgent() throws Exception {
-        sfo.must("a", "share", "set", Lab.GROUP, "s", "--option", "comment=" + COMMENT);
-        onA("target create demo vm --volume tank --size 16M");
-        for (String appliance : Lab.APPLIANCES) {
-            inside(appliance, "mkdir", "/srv/copy");
-        }
-        onA("auto create demo offsite --sync --volume tank --at @daily --to /srv/copy");
-        try (Browser started = Browser.start(lab.folder().resolve("browser"), argv -> lab.inside("b", argv))) {
-            browser = started;
-            browser.emulate(1360, 900, "light");
-            browser.open("http://" + Browser.HOST + ":7802/");
-            showsTheStandby();
-            showsDrillsSparesAndUnits();
-            neverSuggestsAnUnsafeFailover();
-            showsThePowerCut();
-            showsTheFailoverStepByStep();
-            showsTheUndo();
-            listsTheResources();
-            listsAThousandShares();
-            reportsTheLossOfTheAgent();
-            copiesInASecureContext();
-            assertThat(browser.errors()).isEmpty();
-        }
+        create(realServers().stepFaults().tools("chromium", "chromedriver"));
+        b.addSettings("sfo.http { listen = \"127.0.0.1:7802\", names = [ \"" + Browser.HOST + "\" ] }");
+        cluster.serve();
+        a.sfo.must("share set demo s --option", "comment=" + COMMENT);
+        a.sfo.must("target create demo vm --volume tank --size 16M");
+        cluster.nodes().forEach(node -> node.sh("mkdir /srv/copy"));
+        a.sfo.must("auto create demo offsite --sync --volume tank --at @daily --to /srv/copy");
+        browser = cluster.closeAtEnd(Browser.start(b));
+        browser.emulate(1360, 900, "light");
+        browser.open("http://" + Browser.HOST + ":7802/");
+        showsTheStandby();
+        showsDrillsSparesAndUnits();
+        neverSuggestsAnUnsafeFailover();
+        showsThePowerCut();
+        showsTheFailoverStepByStep();
+        showsTheUndo();
+        listsTheResources();
+        listsAThousandShares();
+        reportsTheLossOfTheAgent();
+        copiesInASecureContext();
+        assertThat(browser.errors()).isEmpty();
     }
 
     private void showsTheStandby() throws IOException {
@@ -76,13 +57,14 @@ class DashboardIT extends LabStories {
         browser.awaitText(".drawing .link", "Up to date");
         assertThat(browser.count(".drawing .appliance.ok")).isEqualTo(2);
         assertThat(browser.count(NEXT)).isZero();
-        screenshot("standby");
+        browser.screenshot("standby");
     }
 
     /** The drill is real. What a pair without systemd cannot have is added to the agent's answers. */
     private void showsDrillsSparesAndUnits() throws IOException {
         browser.awaitText(PROTECTION, "Off", "Not scheduled");
-        sfo.awaitDone("b", LIMIT, "drill", Lab.GROUP);
+        cluster.awaitReady(a);
+        b.sfo.must("drill demo");
         browser.awaitText(PROTECTION, "Passed", "on b");
         browser.evaluate("""
                 void (window.realFetch = fetch, window.fetch = async (url, options) => {
@@ -98,7 +80,7 @@ class DashboardIT extends LabStories {
                 })""");
         browser.awaitText(PROTECTION, "Spares: c", "Stopped", "postgresql@15-main.service");
         browser.evaluate("document.querySelector(arguments[0]).scrollIntoView()", PROTECTION);
-        screenshot("protection");
+        browser.screenshot("protection");
         assertFitsAPhone("protection-phone");
         browser.evaluate("void (window.fetch = realFetch, scrollTo(0, 0))");
         browser.awaitText(PROTECTION, "Off");
@@ -135,9 +117,9 @@ class DashboardIT extends LabStories {
     }
 
     private void showsThePowerCut() throws IOException {
-        sfo.awaitDone("b", LIMIT, "check", Lab.GROUP);
+        b.sfo.awaitCheck();
         browser.evaluate("getSelection().selectAllChildren(document.querySelector('.group h2'))");
-        lab.cutPower("a");
+        a.cutPower();
         browser.awaitText(".verdict", "Appliance a is not responding", "with no known data loss");
         browser.awaitText(".drawing .appliance.critical", "Not responding", "10.77.0.11");
         browser.awaitText("[aria-label=Alerts]", "Critical");
@@ -146,7 +128,7 @@ class DashboardIT extends LabStories {
         browser.evaluate("getSelection().removeAllRanges()");
         browser.awaitText(".drawing .link", "Disconnected");
         browser.awaitText(NEXT, "sfo failover demo");
-        screenshot("outage");
+        browser.screenshot("outage");
         assertFitsAPhone("outage-phone");
 
         assertThat(browser.evaluate("isSecureContext").asBoolean()).isFalse();
@@ -155,16 +137,15 @@ class DashboardIT extends LabStories {
 
     private void showsTheFailoverStepByStep() throws Exception {
         browser.awaitText(NEXT, "sfo failover demo");
-        sfo.awaitDone("b", LIMIT, "failover", Lab.GROUP, "--dry-run");
-        fault("smb-server", "hang-ms 8000");
-        FutureTask<Boolean> failover = new FutureTask<>(() -> mustFailover("--reason", REASON), true);
-        new Thread(failover, "failover").start();
+        b.sfo.awaitDryRun("failover demo");
+        b.failStep("smb-server", "hang-ms 8000");
+        CompletableFuture<Reply> failover = b.sfo.begin("failover demo --reason", REASON);
         browser.awaitText(VERDICT, "Failing demo over to b");
         browser.awaitText(".step[data-state=running]", "Start 1 SMB share");
         browser.awaitText(".step[data-state=done]", "Promote volume tank", "Start 1 NFS export");
         assertThat(browser.text(".step[data-state=waiting]")).contains("Open fo0 to clients");
-        screenshot("failing-over");
-        assertThat(failover.get()).isTrue();
+        browser.screenshot("failing-over");
+        assertThat(failover.get().exit()).as("%s", failover.get()).isZero();
 
         browser.awaitText(VERDICT, "b is serving demo without a standby");
         browser.awaitText(READINESS, "Not ready", "MEMBER-SILENT", "systemctl start sfo-agent");
@@ -173,26 +154,25 @@ class DashboardIT extends LabStories {
         assertNoMarkupFromUsers();
         browser.emulate(1360, 900, "dark");
         until("the dark theme applies", () -> browser.count("html.dark") == 1);
-        screenshot("failed-over-dark");
+        browser.screenshot("failed-over-dark");
         browser.emulate(1360, 900, "light");
     }
 
     private void showsTheUndo() throws IOException {
-        lab.powerOn("a");
-        awaitMirrors("b", "a");
-        sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
+        cluster.start();
+        cluster.awaitMirrors(b, a);
+        b.sfo.awaitDryRun("undo demo");
         browser.awaitText(".verdict", "away from its home", "run on b", "sfo undo demo");
-        List<String> suggested = List.of(browser.text(NEXT).split(" ", -1));
-        assertThat(suggested).containsExactly("sfo", "undo", Lab.GROUP);
-        screenshot("home-is-back");
-        sfo.must("b", suggested.subList(1, suggested.size()).toArray(String[]::new));
+        assertThat(browser.text(NEXT)).isEqualTo("sfo undo demo");
+        browser.screenshot("home-is-back");
+        b.sfo.must("undo demo");
         browser.awaitText(VERDICT, "b is ready to take over demo");
 
         visit("history", "Failover, then undo of demo", "Released", REASON);
         browser.click(".operation summary");
         browser.awaitText(".operation .step[data-state=undone]", "Promote volume tank");
         assertNoMarkupFromUsers();
-        screenshot("history");
+        browser.screenshot("history");
     }
 
     private void listsTheResources() throws IOException {
@@ -203,12 +183,12 @@ class DashboardIT extends LabStories {
         visit("shares", "NFS", COMMENT);
         assertNoMarkupFromUsers();
 
-        onA("share set demo s --option comment=Archive");
+        a.sfo.must("share set demo s --option comment=Archive");
         visit("backups", "Valid", "/comment");
         browser.awaitText(".diff ins", "Archive");
         assertThat(browser.text(".diff del")).contains(COMMENT);
         assertNoMarkupFromUsers();
-        screenshot("backups");
+        browser.screenshot("backups");
         assertFitsAPhone("backups-phone");
     }
 
@@ -218,18 +198,18 @@ class DashboardIT extends LabStories {
         browser.press("/proj");
         browser.awaitText("main", "No shares match the filter");
         Path shares = Files.writeString(
-                lab.folder().resolve("smb.conf"),
+                cluster.folder().resolve("smb.conf"),
                 IntStream.rangeClosed(1, 1000)
                         .mapToObj(i -> "[project-" + i + "]\npath = /old\nread only = no\nguest ok = yes\n")
                         .collect(Collectors.joining()));
-        onA("share import demo " + shares + " --root /old=tank:data -y");
+        a.sfo.must("share import demo " + shares + " --root /old=tank:data -y");
         browser.awaitText(".range", "1–25 of 1,000");
 
         browser.press("ect" + Browser.TAB + Browser.TAB + Browser.ENTER + Browser.ENTER);
         browser.awaitText(".range", "51–75 of 1,000");
         assertThat(browser.count("tbody tr")).isEqualTo(25);
         assertThat(browser.text("tbody tr:first-child strong")).isEqualTo("project-51");
-        screenshot("shares");
+        browser.screenshot("shares");
         assertFitsAPhone("shares-phone");
 
         browser.press("/");
@@ -241,12 +221,12 @@ class DashboardIT extends LabStories {
 
     private void reportsTheLossOfTheAgent() throws IOException {
         visit("overview", "b is ready to take over demo", "1,002 shares");
-        lab.killAgent("b");
+        b.killAgent();
         browser.awaitText(".lost", "Connection to the agent on b lost", "Everything below is", "dashboard of a");
         assertThat(browser.text("main")).contains("Disconnected").doesNotContain("ready to take over");
-        screenshot("lost");
+        browser.screenshot("lost");
 
-        lab.startAgent("b");
+        b.start();
         browser.awaitText(VERDICT, "b is ready to take over demo");
         assertThat(browser.count(".lost, .stale")).isZero();
     }
@@ -255,7 +235,7 @@ class DashboardIT extends LabStories {
         browser.open("http://127.0.0.1:7802/");
         browser.awaitText(VERDICT, "demo");
         assertThat(browser.evaluate("isSecureContext").asBoolean()).isTrue();
-        lab.killAgent("b");
+        b.killAgent();
         browser.awaitText(".lost", "systemctl");
         assertThat(copyAndPaste()).isEqualTo("systemctl status sfo-agent");
     }
@@ -288,11 +268,7 @@ class DashboardIT extends LabStories {
         until(
                 "the page needs no horizontal scrolling",
                 () -> browser.evaluate("document.documentElement.scrollWidth").asInt() == 360);
-        screenshot(name);
+        browser.screenshot(name);
         browser.emulate(1360, 900, "light");
-    }
-
-    private void screenshot(String name) throws IOException {
-        browser.screenshot(SCREENSHOTS.resolve(name + ".png"));
     }
 }

@@ -1,87 +1,86 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.parallel.ExecutionMode.CONCURRENT;
+import static sfo.it.scenario.HostFiles.LETTER;
+import static sfo.it.scenario.HostFiles.backingFile;
+import static sfo.it.scenario.HostFiles.loopDevice;
+import static sfo.it.scenario.HostFiles.writeLetter;
 
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import sfo.it.cluster.Scenario;
 import sfo.testing.LongTest;
 
-/** Data that is not the volume's own is never overwritten, and replicas are trusted no more than they deserve. */
+/** Foreign data is never overwritten, and a replica that may be behind is not used without consent. */
 @LongTest
-class DiskSafetyIT extends AdminScenario {
+@Execution(CONCURRENT)
+class DiskSafetyIT extends Scenario {
     @Test
-    void disksAreCheckedAtCreationAndAfterEveryBoot() throws Exception {
-        String first = disk(64);
-        String second = disk(80);
-        String foreign = disk(80);
-        shell("b", "mkfs.ext4 -q %s; mkfs.ext4 -q %s; ln -s %1$s /srv/disk".formatted(second, foreign));
-        String untouched = shell("b", "sha256sum " + second + " " + foreign);
-
+    void disksAreCheckedAtCreationAndAfterEveryBoot() {
+        serve(localServers());
+        String first = loopDevice(cluster, 64);
+        String second = loopDevice(cluster, 80);
+        String foreign = loopDevice(cluster, 80);
+        b.sh("mkfs.ext4 -q %s; mkfs.ext4 -q %s; ln -s %1$s /srv/disk".formatted(second, foreign));
+        String untouched = b.output("cksum", second, foreign);
         String create = "cdp create demo/v --size 64M --backing b=/srv/disk";
-        assertThat(expect(3, "a", create).codes()).containsExactly("BACKING-UNUSABLE");
-        expect(3, "a", create + " --wipe --backing a=/dev/sfo-test-typo");
+        assertThat(a.sfo.expect(3, create).codes()).containsExactly("BACKING-UNUSABLE");
+        a.sfo.expect(3, create + " --wipe --backing a=/dev/sfo-test-typo");
         assertThat(Path.of("/dev/sfo-test-typo")).doesNotExist();
-        assertThat(shell("b", "sha256sum " + second + " " + foreign)).isEqualTo(untouched);
+        assertThat(b.output("cksum", second, foreign)).isEqualTo(untouched);
+        a.sfo.expect(4, "cdp create demo/v --size 16M --fs xfs"); // too small for mkfs.xfs
+        assertThat(backingFile(a).resolveSibling("v.img")).doesNotExist();
+        assertThat(backingFile(b).resolveSibling("v.img")).doesNotExist();
 
-        expect(4, "a", "cdp create demo/v --size 16M --fs xfs"); // too small for mkfs.xfs
-        assertThat(image("a").resolveSibling("v.img")).doesNotExist();
-        assertThat(image("b").resolveSibling("v.img")).doesNotExist();
+        a.sfo.must(create + " --wipe --backing a=" + first);
+        a.sfo.expect(3, "cdp create demo/w --size 64M --wipe --backing b=" + second);
+        writeLetter(a, "/srv/sfo/demo/v/data");
+        cluster.awaitMirrors(a, b);
 
-        expect(0, "a", create + " --wipe --backing a=" + first);
-        expect(3, "a", "cdp create demo/w --size 64M --wipe --backing b=" + second);
-        shell("a", "echo kept >/srv/sfo/demo/v/data/letter; sync -f /srv/sfo/demo/v");
-        awaitMirrors("a", "b");
+        b.cutPower();
+        b.boot();
+        b.sh("ln -sf " + foreign + " /srv/disk");
+        cluster.start();
+        a.sfo.awaitReason("MIRROR-FAILED");
+        b.sfo.refused("MIRROR-UNFIT", "check demo");
+        a.sfo.expect(3, "cdp resync demo/v -y");
+        a.sfo.expect(3, "group replace demo b b -y");
+        assertThat(untouched).contains(b.output("cksum", foreign));
 
-        lab.cutPower("b");
-        lab.boot("b");
-        shell("b", "ln -sf " + foreign + " /srv/disk");
-        lab.startAgent("b");
-        // Heartbeats can pause until b has rejoined the cluster, and a then forgets what b has reported.
-        sfo.await(
-                "b",
-                "b has rejoined",
-                LIMIT,
-                status -> status.path("members").findValuesAsText("state").equals(List.of("up", "up")));
-        awaitReason("a", "MIRROR-FAILED");
-        assertThat(expect(3, "b", "check demo").codes()).contains("MIRROR-UNFIT");
-        expect(3, "a", "cdp resync demo/v");
-        expect(3, "a", "group replace demo b b");
-        assertThat(untouched).contains(shell("b", "sha256sum " + foreign));
-
-        expect(0, "a", "group replace demo b b --backing v=" + second);
-        awaitMirrors("a", "b");
-        expect(0, "a", "group replace demo b b --wipe --backing v=" + foreign);
+        a.sfo.must("group replace demo b b -y --backing v=" + second);
+        cluster.awaitMirrors(a, b);
+        a.sfo.must("group replace demo b b -y --wipe --backing v=" + foreign);
         // The end of one link cuts the group's other links. This write waits until the status shows that.
-        shell("a", "echo >/srv/sfo/demo/tank/data/probe; sync -f /srv/sfo/demo/tank");
-        awaitMirrors("a", "b");
-        sfo.awaitDone("b", LIMIT, "check", "demo");
-
-        shell("b", "truncate -s +32M " + image("b"));
-        withoutA();
-        mustFailover();
-        assertThat(shell("b", "cat /srv/sfo/demo/v/data/letter")).isEqualTo("kept\n");
-        lab.powerOn("a");
-        goHome();
+        writeLetter(a, "data");
+        cluster.awaitReady(a);
+        b.sh("truncate -s +32M " + backingFile(b));
+        b.sfo.awaitCheck();
+        cluster.failOverTo(b);
+        assertThat(b.sh("cat /srv/sfo/demo/v/data/letter")).isEqualTo(LETTER);
+        cluster.failBack(b);
     }
 
     @Test
-    void asynchronousReplicaNeedsConsentAndIsCheckedAndTheOldCopyIsKept() throws Exception {
-        assertThat(expect(0, "a", "cdp create demo/fast --size 64M --mode async")
-                        .codes())
+    void asynchronousReplicaNeedsConsentAndIsCheckedAndTheOldCopyIsKept() {
+        serve(localServers());
+        assertThat(a.sfo.must("cdp create demo/fast --size 64M --mode async").codes())
                 .contains("MIRROR-ASYNC");
-        awaitMirrors("a", "b");
-        assertThat(expect(3, "a", "check demo").codes()).contains("MIRROR-ASYNC");
-        assertThat(expect(3, "b", "check demo").codes()).contains("MIRROR-ASYNC");
-        shell(
-                "a",
-                "echo kept >/srv/sfo/demo/fast/data/letter; fsfreeze -f /srv/sfo/demo/fast; fsfreeze -u /srv/sfo/demo/fast");
-        fail("a", "b");
-        assertThat(expect(3, "b", "failover demo").codes()).contains("MIRROR-ASYNC");
-        assertThat(expect(0, "b", "failover demo --accept-loss").out()).contains("storage.check.fast");
-        lab.powerOn("a");
-        goHome();
-        assertThat(shell("a", "debugfs -R 'cat data/letter' " + image("a").resolveSibling("fast.kept-*")))
-                .isEqualTo("kept\n");
+        cluster.awaitMirrors(a, b);
+        a.sfo.refused("MIRROR-ASYNC", "check demo");
+        b.sfo.refused("MIRROR-ASYNC", "check demo");
+        a.sh("cd /srv/sfo/demo/fast; echo kept >data/letter; fsfreeze -f .; fsfreeze -u .");
+
+        a.cutPower();
+        b.sfo.awaitDryRun("failover demo --accept-loss");
+        b.sfo.refused("MIRROR-ASYNC", "failover demo");
+        assertThat(b.sfo.must("failover demo --accept-loss").out()).contains("storage.check.fast");
+        cluster.start();
+        cluster.awaitMirrors(b, a);
+        b.sfo.whenReady("undo demo");
+        cluster.awaitMirrors(a, b);
+        Path oldCopy = backingFile(a).resolveSibling("fast.kept-*");
+        assertThat(a.sh("debugfs -R 'cat data/letter' " + oldCopy)).isEqualTo(LETTER);
     }
 }

@@ -1,13 +1,17 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.it.scenario.HostFiles.assertLetterServed;
+import static sfo.it.scenario.HostFiles.backingFile;
+import static sfo.it.scenario.HostFiles.writeLetter;
 
-import java.nio.file.Files;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Sfo;
-import sfo.it.harness.Reply;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Wait;
+import sfo.it.cluster.client.StockClients;
 import sfo.testing.LongTest;
 
 /**
@@ -15,7 +19,7 @@ import sfo.testing.LongTest;
  * must succeed. Choose other runs with {@code -Dsfo.everyday.seed} and {@code -Dsfo.everyday.rounds}.
  */
 @LongTest
-class EverydayChangesIT extends AdminScenario {
+class EverydayChangesIT extends Scenario {
     private static final long SEED = Long.getLong("sfo.everyday.seed", 1);
     private static final int ROUNDS = Integer.getInteger("sfo.everyday.rounds", 3);
 
@@ -53,77 +57,73 @@ class EverydayChangesIT extends AdminScenario {
     private final Random random = new Random(SEED);
 
     @Test
-    void readinessAndDryRunsKeepTheirPromise() throws Exception {
+    void readinessAndDryRunsKeepTheirPromise() {
+        serve(localServers());
         System.out.println("sfo.everyday.seed=" + SEED);
-        writeLetter("a", "data");
+        writeLetter(a, "data");
         for (int i = 1; i <= 2; i++) {
-            writeLetter("a", "shared/d" + i);
-            expect(0, "a", "share create demo d%d --smb --guest --path shared/d%1$d".formatted(i));
-            expect(0, "a", "share create demo d%d --nfs --path shared/d%1$d".formatted(i));
+            writeLetter(a, "shared/d" + i);
+            a.sfo.must("share create demo d%d --smb --guest --path shared/d%1$d".formatted(i));
+            a.sfo.must("share create demo d%d --nfs --path shared/d%1$d".formatted(i));
         }
-        expect(0, "a", "target create demo vm --size 16M --size 16M");
+        a.sfo.must("target create demo vm --size 16M --size 16M");
         for (int round = 0; round < ROUNDS; round++) {
-            changeContent("a");
-            changeNic("b", "check demo");
-            lab.cutPower("a");
-            expect(0, "b", "failover demo --dry-run");
-            expect(0, "b", "failover demo");
-            assertServed("b");
+            changeContent(a);
+            changeNic(b, "check demo");
+            a.cutPower();
+            b.sfo.must("failover demo --dry-run");
+            b.sfo.must("failover demo");
+            assertServed(b);
 
-            lab.powerOn("a");
-            awaitMirrors("b", "a");
-            changeContent("b");
-            changeNic("a", "undo demo --force --dry-run");
-            Reply undo = run("b", "undo demo --force");
-            assertThat(undo.exit())
-                    .as("%s; the log of a: %s", undo.text(), Files.readString(lab.log("a")))
-                    .isZero();
-            assertServed("a");
-            awaitMirrors("a", "b");
+            cluster.start();
+            cluster.awaitMirrors(b, a);
+            changeContent(b);
+            changeNic(a, "undo demo --force --dry-run");
+            b.sfo.must("undo demo --force");
+            assertServed(a);
+            cluster.awaitMirrors(a, b);
         }
     }
 
-    private void changeContent(String active) throws Exception {
+    private void changeContent(Node active) {
         for (int i = 0; i < 4; i++) {
             String script = "d=shared/d%d l=luns/vm-%1$d; %s"
                     .formatted(1 + random.nextInt(2), CONTENT_CHANGES.get(random.nextInt(CONTENT_CHANGES.size())));
             System.out.println("on " + active + ": " + script);
             // A change can fail, for example on a full volume.
-            shell(active, "cd " + TANK + "; (" + script + ") || true; sync -f .");
+            active.sh("cd " + TANK + "; (" + script + ") || true; sync -f .");
         }
         int extra = random.nextInt(3);
         if (extra > 0) {
-            shell(active, "truncate -s +" + extra + "M " + image(active));
+            active.sh("truncate -s +" + extra + "M " + backingFile(active));
         }
     }
 
     /** Repairs the change only if {@code question}, typed on b, objects to it. */
-    private void changeNic(String successor, String question) throws Exception {
-        sfo.awaitDone("b", LIMIT, question.split(" ", -1));
+    private void changeNic(Node successor, String question) {
+        awaitApproval(question);
         NicChange change = NIC_CHANGES.get(random.nextInt(NIC_CHANGES.size()));
         System.out.println("on " + successor + ": " + change.apply());
-        shell(successor, change.apply());
-        if (run("b", question).exit() != 0) {
-            shell(successor, change.repair());
-            sfo.awaitDone("b", LIMIT, question.split(" ", -1));
+        successor.sh(change.apply());
+        if (b.sfo.run(question).exit() != 0) {
+            successor.sh(change.repair());
+            awaitApproval(question);
         }
     }
 
+    private void awaitApproval(String question) {
+        Wait.until("sfo " + question + " passes", () -> b.sfo.run(question), reply -> reply.exit() == 0);
+    }
+
     /** The untouched shares are served, and each LUN either answers or is reported. */
-    private void assertServed(String active) throws Exception {
-        assertThat(List.of(smbReads("s"), nfsReads("n"))).containsOnly(true);
-        sfo.await(
-                active,
-                "the operation has ended",
-                LIMIT,
-                status -> Sfo.group(status).path("servedHere").asBoolean());
-        String reasons = Sfo.group(sfo.status(active)).path("reasons").toString();
+    private void assertServed(Node active) {
+        assertLetterServed(cluster);
+        String reasons = active.sfo.awaitServing().group().path("reasons").toString();
         for (int i = 1; i <= 2; i++) {
-            assertThat(lunAnswers("vm", i))
+            assertThat(StockClients.of(cluster).lunAnswers("vm", i))
                     .as("LUN %d with %s", i, reasons)
                     .isNotEqualTo(reasons.contains("lun:vm/" + i));
-            if (shell(active, "test -d " + TANK + "/shared/d" + i + " || echo missing")
-                    .contains("missing")) {
+            if (!active.succeeds("test -d " + TANK + "/shared/d" + i)) {
                 assertThat(reasons).contains("smb:d" + i, "nfs:d" + i);
             }
         }

@@ -1,153 +1,134 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.parallel.ExecutionMode.CONCURRENT;
+import static sfo.it.scenario.HostFiles.assertLetterServed;
+import static sfo.it.scenario.HostFiles.loopDevice;
+import static sfo.it.scenario.HostFiles.writeLetter;
 
-import java.time.Duration;
-import java.util.List;
+import java.io.IOException;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Lab;
-import sfo.ops.api.Call;
-import sfo.ops.exec.Exec;
+import org.junit.jupiter.api.parallel.Execution;
+import sfo.it.cluster.Scenario;
 import sfo.testing.LongTest;
 
 /** Ordinary changes to NICs, firewalls and switches are reported or repaired. */
 @LongTest
-class NetworkFaultsIT extends AdminScenario {
+class NetworkFaultsIT extends Scenario {
+    private static final String CREATE_OTHER =
+            "group create other -y --member a --member b --nic a=eth0 --nic b=eth0 --address 10.77.0.101/24";
+    private static final String LARGE_WRITE =
+            "timeout 60 dd if=/dev/urandom of=" + TANK + "/data/large bs=2M count=1 conv=fsync";
+
     @Test
-    void checkReportsGateMtuAndBridgePort() throws Exception {
-        until("no findings", () -> check("b").isEmpty());
-        shell("b", "nft flush ruleset; ip link set eth0 mtu 9000");
-        until("the gate is restored", () -> shell("b", "nft list ruleset").contains(Lab.ADDRESS));
-        assertThat(check("a")).contains("MTU-DIFFERS").doesNotContain("GATE-MISSING");
+    @Execution(CONCURRENT)
+    void checkReportsGateMtuAndBridgePort() {
+        serve(localServers());
+        b.sfo.awaitCheck(check -> check.codes().isEmpty());
+        b.sh("nft flush ruleset; ip link set eth0 mtu 9000");
+        until("the gate is restored", () -> b.sh("nft list ruleset").contains(ADDRESS));
+        assertThat(a.sfo.check().codes()).contains("MTU-DIFFERS").doesNotContain("GATE-MISSING");
+        b.sh("mount --bind /bin/false $(command -v nft)");
+        assertThat(a.sfo.check().codes()).contains("GATE-MISSING");
+        b.sh("umount --lazy $(command -v nft)");
 
-        shell("b", "mount --bind /bin/false $(command -v nft)");
-        assertThat(check("a")).contains("GATE-MISSING");
-        shell("b", "umount --lazy $(command -v nft)");
+        b.sh("""
+                ip link set eth0 mtu 1500
+                ip link add vmbr0 address 02:5f:00:00:00:0c type bridge forward_delay 0
+                ip link set eth0 master vmbr0
+                ip link set vmbr0 up
+                ip addr add 10.77.0.12/24 dev vmbr0
+                ip addr del 10.77.0.12/24 dev eth0
+                """);
+        assertThat(b.sfo.refused("NIC-UNUSABLE", "check demo").out()).contains("--nic vmbr0");
+        a.sfo.awaitCheck(check -> check.codes().contains("NIC-UNUSABLE"));
+        assertThat(a.sfo.run(CREATE_OTHER).out()).contains("port of vmbr0");
 
-        shell("b", """
-    ip link set eth0 mtu 1500
-    ip link add vmbr0 address 02:5f:00:00:00:0c type bridge forward_delay 0
-    ip link set eth0 master vmbr0
-    ip link set vmbr0 up
-    ip addr add 10.77.0.12/24 dev vmbr0
-    ip addr del 10.77.0.12/24 dev eth0
-    """);
-        assertThat(expect(3, "b", "check demo").out()).contains("NIC-UNUSABLE", "--nic vmbr0");
-        until("the active appliance reports it", () -> check("a").contains("NIC-UNUSABLE"));
-        assertThat(run(
-                                "a",
-                                "group create other --member a --member b --nic a=eth0 --nic b=eth0 --address 10.77.0.101/24")
-                        .out())
-                .contains("port of vmbr0");
-
-        writeLetter("a", "data");
-        lab.cutPower("a");
-        assertThat(expect(3, "b", "failover demo").codes()).contains("NIC-UNUSABLE");
-        sfo.awaitDone("b", LIMIT, "group", "replace", "demo", "b", "b", "--nic", "vmbr0", "-y");
-        mustFailover("--accept-loss");
-        assertThat(smbReads("s")).isTrue();
+        writeLetter(a, "data");
+        a.cutPower();
+        b.sfo.refused("NIC-UNUSABLE", "failover demo");
+        b.sfo.await("a is unreachable", status -> status.membersUp() == 1);
+        b.sfo.must("group replace demo b b --nic vmbr0 -y");
+        b.sfo.must("failover demo --accept-loss");
+        assertLetterServed(cluster);
     }
 
     @Test
     void recreatedNicGetsItsInterfaceBackUnlessTheAddressIsTaken() throws Exception {
-        writeLetter("a", "data");
+        reuse(localServers());
+        writeLetter(a, "data");
+        lan().sh("ip addr add " + ADDRESS + "/32 dev br0");
         recreateNic();
-        awaitState("a", "NORMAL");
-        assertThat(List.of(smbReads("s"), nfsReads("n"))).containsOnly(true);
+        a.sfo.await(
+                "the duplicate address is found", status -> status.toString().contains(ADDRESS + " is "));
+        assertThat(a.sh("ip -n sfo-demo link")).doesNotContain("fo0");
+        lan().sh("ip addr del " + ADDRESS + "/32 dev br0");
+        a.sfo.awaitState("NORMAL");
+        assertLetterServed(cluster);
 
-        Thread.sleep(2_000); // The agent reuses the result of a duplicate-address check for this long.
-        onSwitch("ip addr add " + Lab.ADDRESS + "/32 dev br0");
         recreateNic();
-        sfo.await(
-                "a",
-                "the duplicate address is found",
-                LIMIT,
-                status -> status.toString().contains(Lab.ADDRESS + " is "));
-        assertThat(shell("a", "ip -n sfo-demo link")).doesNotContain("fo0");
-        onSwitch("ip addr del " + Lab.ADDRESS + "/32 dev br0");
-        awaitState("a", "NORMAL");
-        assertThat(smbReads("s")).isTrue();
+        a.sfo.awaitState("NORMAL");
+        assertLetterServed(cluster);
     }
 
-    private void recreateNic() throws Exception {
-        shell("a", "ip link del eth0");
-        awaitReason("a", "NOT-SERVED");
-        sfo.await(
-                "a",
-                "the interface is missed",
-                LIMIT,
-                status -> status.toString().contains("interface fo0")
-                        || status.toString().contains("of fo0"));
-        lab.addClientNic("a");
+    private void recreateNic() throws IOException {
+        a.sh("ip link del eth0");
+        a.sfo.awaitReason("NOT-SERVED");
+        a.sfo.await("the interface is missed", status -> status.toString().matches(".*(interface|of) fo0.*"));
+        cluster.real().lab.addClientNic("a");
     }
 
     @Test
-    void writesCompleteWhenThePathDropsLargePackets() throws Exception {
-        onSwitch("ip link set p1a mtu 9000; ip link set p1b mtu 9000");
-        shell("a", "ip link set eth1 mtu 9000");
-        shell("b", "ip link set eth1 mtu 9000");
-        expect(0, "a", "cdp resync demo/tank"); // A new connection uses the larger segments.
-        awaitMirrors("a", "b");
-        assertThat(check("b")).doesNotContain("PATH-MTU");
+    void writesCompleteWhenThePathDropsLargePackets() {
+        reuse(localServers());
+        lan().sh("ip link set p1a mtu 9000; ip link set p1b mtu 9000");
+        cluster.nodes().forEach(node -> node.sh("ip link set eth1 mtu 9000"));
+        a.sfo.must("cdp resync demo/tank -y"); // A new connection uses the larger segments.
+        cluster.awaitMirrors(a, b);
+        assertThat(b.sfo.check().codes()).doesNotContain("PATH-MTU");
 
-        onSwitch("ip link set p1b mtu 1500");
+        lan().sh("ip link set p1b mtu 1500");
         // Virtual NICs pass oversized packets that are marked for segmentation offload.
-        shell("a", "ip link set eth1 gso_max_segs 1");
-        onSwitch(
-                "nft 'add table bridge mtu; add chain bridge mtu f { type filter hook forward priority 0; }; add rule bridge mtu f oifname p1b meta length > 1500 drop'");
-        assertThat(check("b")).contains("PATH-MTU");
-        writeDurably();
-        sfo.await(
-                "a",
-                "the resync waits for the path",
-                LIMIT,
-                status -> status.toString().contains("small packets"));
-        assertThat(expect(3, "b", "check demo").codes()).contains("MIRROR-BEHIND");
-
-        onSwitch("ip link set p1b mtu 9000; nft delete table bridge mtu");
-        awaitMirrors("a", "b");
+        a.sh("ip link set eth1 gso_max_segs 1");
+        dropOnSwitch("forward", "oifname p1b meta length > 1500");
+        assertThat(b.sfo.check().codes()).contains("PATH-MTU");
+        a.sh(LARGE_WRITE);
+        a.sfo.await("the resync waits for the path", status -> status.toString().contains("small packets"));
+        b.sfo.refused("MIRROR-BEHIND", "check demo");
+        lan().sh("ip link set p1b mtu 9000; nft delete table bridge fault");
+        cluster.awaitMirrors(a, b);
     }
 
     @Test
-    void writesCompleteWhenTheReplicaDiskHangs() throws Exception {
-        shell("b", "mkdir /run/disk; mkfs.ext4 -q %s; mount %1$s /run/disk".formatted(disk(160)));
-        expect(0, "a", "group replace demo b b --backing tank=/run/disk/tank.img");
-        sfo.awaitDone("b", LIMIT, "check", "demo");
-        awaitMirrors("a", "b");
-        shell("b", "fsfreeze -f /run/disk");
+    void writesCompleteWhenTheReplicaDiskHangs() {
+        reuse(localServers());
+        b.sh("mkdir /run/disk; mkfs.ext4 -q %s; mount %1$s /run/disk".formatted(loopDevice(cluster, 160)));
+        a.sfo.must("group replace demo b b -y --backing tank=/run/disk/tank.img");
+        b.sfo.awaitCheck();
+        cluster.awaitMirrors(a, b);
+        b.sh("fsfreeze -f /run/disk");
         try {
-            writeDurably();
-            expect(3, "b", "check demo");
+            a.sh(LARGE_WRITE);
+            b.sfo.expect(3, "check demo");
         } finally {
-            shell("b", "fsfreeze -u /run/disk");
+            b.sh("fsfreeze -u /run/disk");
         }
-        awaitMirrors("a", "b");
-    }
-
-    private void writeDurably() throws Exception {
-        Exec.Output dd = exec.run(
-                Call.within(Duration.ofMinutes(1)),
-                lab.inside(
-                        "a",
-                        List.of(
-                                "dd",
-                                "if=/dev/urandom",
-                                "of=" + TANK + "/data/large",
-                                "bs=2M",
-                                "count=1",
-                                "conv=fsync")),
-                "");
-        assertThat(dd.exit()).as("%s", dd).isZero();
-        System.out.println("stalled write: " + dd.err().lines().reduce("", (earlier, last) -> last));
+        cluster.awaitMirrors(a, b);
     }
 
     @Test
-    void interfaceDoesNotOpenIfTheSwitchDropsASecondMac() throws Exception {
-        shell("a", "ping -c1 10.77.0.50");
-        onSwitch(
-                "nft 'add table bridge macs; add chain bridge macs f { type filter hook prerouting priority 0; }; add rule bridge macs f iifname p0a ether saddr != 02:5f:00:00:00:0b drop'");
-        String create = "group create other --member a --member b --nic a=eth0 --nic b=eth0 --address 10.77.0.101/24";
-        assertThat(expect(4, "a", create).text()).contains("second MAC");
-        assertThat(expect(4, "a", create + " --gateway 10.77.0.254").text()).contains("second MAC");
+    void interfaceDoesNotOpenIfTheSwitchDropsASecondMac() {
+        reuse(localServers());
+        a.sh("ping -c1 10.77.0.50");
+        dropOnSwitch("prerouting", "iifname p0a ether saddr != 02:5f:00:00:00:0b");
+        assertThat(a.sfo.expect(4, CREATE_OTHER).text()).contains("second MAC");
+        assertThat(a.sfo.expect(4, CREATE_OTHER + " --gateway 10.77.0.254").text())
+                .contains("second MAC");
+        lan().sh("nft delete table bridge fault");
+    }
+
+    private void dropOnSwitch(String hook, String frames) {
+        String table = "table bridge fault { chain f { type filter hook %s priority 0; %s drop; }; }";
+        lan().output("nft", table.formatted(hook, frames));
     }
 }

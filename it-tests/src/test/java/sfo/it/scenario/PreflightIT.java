@@ -1,78 +1,72 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.it.scenario.HostFiles.LETTER;
+import static sfo.it.scenario.HostFiles.occupyVolume;
+import static sfo.it.scenario.HostFiles.writeLetter;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Lab;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.client.StockClients;
 import sfo.testing.LongTest;
 
 /** A planned operation that could not end with the same service is refused before it stops anything. */
 @LongTest
-class PreflightIT extends AdminScenario {
+class PreflightIT extends Scenario {
     @Test
-    void refusesWhatWouldNotStartAgain() throws Exception {
-        writeLetter("a", "data");
-        writeLetter("a", "data/inner");
-        expect(0, "a", "share create demo inner --nfs --path data/inner --option Enable_NLM=true");
-        sfo.awaitDone("a", LIMIT, "move", "demo", "--dry-run");
-        expect(0, "a", "move demo");
-        awaitMirrors("b", "a");
+    void refusesWhatWouldNotStartAgain() {
+        serve(localServers());
+        writeLetter(a, "data");
+        writeLetter(a, "data/inner");
+        a.sfo.must("share create demo inner --nfs --path data/inner --option Enable_NLM=true");
+        a.sfo.whenReady("move demo");
+        cluster.awaitMirrors(b, a);
 
-        onSwitch("ip addr add " + Lab.ADDRESS + "/32 dev br0");
+        lan().sh("ip addr add " + ADDRESS + "/32 dev br0");
         assertRefused("START-BLOCKED");
-        expect(4, "b", "group set demo -m 02:77:00:00:01:00");
-        expect(3, "b", "group set demo --no-gateway --dry-run");
-        onSwitch("ip addr del " + Lab.ADDRESS + "/32 dev br0");
+        b.sfo.expect(4, "group set demo -y -m 02:77:00:00:01:00");
+        b.sfo.expect(3, "group set demo --no-gateway --dry-run");
+        lan().sh("ip addr del " + ADDRESS + "/32 dev br0");
 
-        onSwitch("ip addr del 10.77.0.254/24 dev br0");
+        lan().sh("ip addr del 10.77.0.254/24 dev br0");
         assertRefused("GATEWAY-SILENT");
-        onSwitch("ip addr add 10.77.0.254/24 dev br0");
+        assertFailsAndKeepsServing("group set demo -y --route 10.99.0.0/24=10.77.0.253");
+        lan().sh("ip addr add 10.77.0.254/24 dev br0");
 
-        refusedWhile("a", "mount -o remount,size=3M /run", "mount -o remount,size=1G /run");
-        refusedWhile("a", "mkdir -p " + TANK + "; mount -t tmpfs none " + TANK, "umount " + TANK);
-        refusedWhile("a", "mount --bind /dev/null /usr/lib/*/libsmbconf.so.0", "umount /usr/lib/*/libsmbconf.so.0");
-        refusedWhile("a", "mount -t tmpfs none /usr/lib/*/ganesha", "umount /usr/lib/*/ganesha");
-        refusedWhile(
-                "b", "! cat /dev/zero >" + TANK + "/fill; sync -f " + TANK, "rm " + TANK + "/fill; sync -f " + TANK);
-
-        shell("b", "mount --bind /dev/null /usr/sbin/smbd");
-        assertThat(run("b", "group set demo --durability relaxed").exit()).isIn(3, 4);
-        assertThat(smbReads("s")).isTrue();
-        shell("b", "umount /usr/sbin/smbd; cd " + TANK + "; mv data/inner data/moved");
+        refusedWhile(a, "mount -o remount,size=3M /run", "mount -o remount,size=1G /run");
+        refusedWhile(a, "mkdir -p " + TANK + "; mount -t tmpfs none " + TANK, "umount " + TANK);
+        refusedWhile(a, "mount --bind /dev/null /usr/lib/*/libsmbconf.so.0", "umount /usr/lib/*/libsmbconf.so.0");
+        refusedWhile(a, "mount -t tmpfs none /usr/lib/*/ganesha", "umount /usr/lib/*/ganesha");
+        refusedWhile(b, "cd " + TANK + "; ! cat /dev/zero >fill; sync -f .", "cd " + TANK + "; rm fill; sync -f .");
+        b.sh("mount --bind /dev/null /usr/sbin/smbd");
+        assertFailsAndKeepsServing("group set demo --durability relaxed");
+        b.sh("umount /usr/sbin/smbd; cd " + TANK + "; mv data/inner data/moved");
         assertRefused("WOULD-GO-OFFLINE");
 
-        String holder = shell("b", "cd " + TANK + "; sleep 600 </dev/null >/dev/null 2>&1 & echo $!")
-                .strip();
+        String pid = occupyVolume(b);
         assertRefused("MOUNT-BUSY");
-        assertThat(expect(3, "b", "group destroy demo").codes()).contains("MOUNT-BUSY");
-        expect(0, "b", "undo demo --force --dry-run");
-        expect(0, "a", "maintenance on b --force");
-        assertThat(expect(0, "b", "history demo").out()).contains("sleep (process " + holder + ")");
-        assertThat(smbReads("s")).isTrue();
+        b.sfo.refused("MOUNT-BUSY", "group destroy demo -y");
+        b.sfo.must("undo demo --force --dry-run");
+        a.sfo.must("maintenance on b --force");
+        assertThat(b.sfo.history().toString()).contains("sleep (process " + pid + ")");
+        assertThat(StockClients.of(cluster).smbRead("s", "letter")).isEqualTo(LETTER);
     }
 
-    @Test
-    void restoresAnInterfaceWhileTheGatewayIsDown() throws Exception {
-        writeLetter("a", "data");
-        onSwitch("ip addr del 10.77.0.254/24 dev br0");
-
-        assertThat(run("a", "group set demo --route 10.99.0.0/24=10.77.0.253").exit())
-                .isIn(3, 4);
-
-        assertThat(smbReads("s")).isTrue();
+    private void assertFailsAndKeepsServing(String command) {
+        assertThat(b.sfo.attempt(command).exit()).as(command).isIn(3, 4);
+        assertThat(StockClients.of(cluster).smbRead("s", "letter")).isEqualTo(LETTER);
     }
 
-    private void refusedWhile(String appliance, String damage, String repair) throws Exception {
-        shell(appliance, damage);
+    private void refusedWhile(Node node, String damage, String repair) {
+        node.sh(damage);
         assertRefused("START-BLOCKED");
-        shell(appliance, repair);
+        node.sh(repair);
     }
 
-    private void assertRefused(String code) throws Exception {
-        for (String command :
-                List.of("move demo --dry-run", "move demo", "undo demo --dry-run", "undo demo", "maintenance on b")) {
-            assertThat(expect(3, "b", command).codes()).as(command).contains(code);
-        }
+    private void assertRefused(String code) {
+        List.of("move demo --dry-run", "move demo", "undo demo --dry-run", "undo demo", "maintenance on b")
+                .forEach(command -> b.sfo.refused(code, command));
     }
 }

@@ -1,59 +1,44 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static sfo.it.scenario.HostFiles.secretFile;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.Sfo;
 import sfo.config.load.Settings;
-import sfo.it.harness.Labs;
-import sfo.ops.api.Call;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Shell;
+import sfo.it.cluster.Wait;
 import sfo.protocol.json.Json;
 import sfo.testing.LongTest;
 
-/** Prometheus, on the client's machine, scrapes both agents with TLS and a token through a resync and a failover. */
+/** Prometheus, on the clients' host, scrapes both agents with TLS and a token through a resync and a failover. */
 @LongTest
-class PrometheusIT extends LabStories {
+class PrometheusIT extends Scenario {
     private static final Path SHIPPED =
             Path.of("../agent/monitoring").toAbsolutePath().normalize();
     private static final String TOKEN = "a-token-for-this-test-only";
     private static final String BAR = "\\[#+-+] \\d+%, [\\d.]+[KM]/s, \\w+ left";
-
-    @BeforeAll
-    static void needsPrometheus() throws Exception {
-        Labs.assumePossible("prometheus", "promtool", "curl");
-    }
-
-    @Override
-    void beforeTheyStart() throws IOException {
-        Path token = Files.writeString(lab.folder().resolve("token"), TOKEN);
-        Files.setPosixFilePermissions(token, PosixFilePermissions.fromString("rw-------"));
-        for (String name : Lab.APPLIANCES) {
-            Files.writeString(
-                    lab.folder().resolve(name).resolve("sfo.conf"),
-                    """
-                    sfo.http { listen = "0.0.0.0:7802", token-file = "%1$s", key = "%2$s.key", certificate = "%2$s.crt" }
-                    """.formatted(token, lab.folder().resolve("keys").resolve(name)),
-                    StandardOpenOption.APPEND);
-        }
-    }
+    private static final String CURL = "curl -sSf --noproxy '*' ";
 
     @Test
-    void theShippedRulesAndDashboardWorkOnRealMetrics() throws Exception {
-        exec.need(call(), "promtool", "check", "rules", "--lint-fatal", SHIPPED + "/alerts.yml");
-        exec.need(call(), "promtool", "test", "rules", SHIPPED + "/alerts-test.yml");
+    void shippedRulesAndDashboardWorkOnRealMetrics() throws Exception {
+        create(localServers().tools("prometheus", "promtool", "curl"));
+        Shell.LOCAL.output("promtool", "check", "rules", "--lint-fatal", SHIPPED + "/alerts.yml");
+        Shell.LOCAL.output("promtool", "test", "rules", SHIPPED + "/alerts-test.yml");
+        Path token = secretFile(cluster.folder().resolve("token"), TOKEN);
+        cluster.nodes().forEach(node -> node.addSettings("""
+                sfo.http { listen = "0.0.0.0:7802", token-file = "%1$s", key = "%2$s.key", certificate = "%2$s.crt" }
+                """.formatted(token, cluster.folder() + "/keys/" + node)));
+        cluster.serve();
         startPrometheus();
         awaitSeries("sum(up) == 2");
         awaitSeries("sfo_failover_lossless{appliance='b'} == 1");
@@ -65,101 +50,74 @@ class PrometheusIT extends LabStories {
         awaitSeries("ALERTS{alertname='SfoFailoverNotReady', appliance='b'}");
         JsonNode resyncing = awaitSeries("sfo_resync_rate_bytes_per_second{appliance='a'} > 0");
         assertEveryPanelHasData(resyncing.at("/0/value/0").decimalValue().toPlainString());
-        lint("10.77.0.11");
-        lint("10.77.0.12");
-        awaitMirrors("a", "b");
+        cluster.nodes().forEach(this::lint);
 
-        withoutA();
+        cluster.awaitReady(a);
+        a.cutPower();
         awaitSeries("ALERTS{alertname='SfoAgentDown', instance='10.77.0.11:7802'}");
         awaitSeries("ALERTS{alertname='SfoApplianceDown', member='a'}");
         awaitSeries("ALERTS{alertname='SfoGroupNotServed', group='demo'}");
-        mustFailover();
+        b.sfo.whenReady("failover demo");
         awaitSeries("sfo_group_role{appliance='b', role='active'} == 1");
         awaitSeries("sfo_operation_duration_seconds{operation='failover'} > 0 and sfo_operation_success == 1");
         awaitSeries("absent(ALERTS{alertname='SfoGroupNotServed'})");
-        lint("10.77.0.12");
+        lint(b);
         assertThat(api("rules").at("/groups/0/rules"))
                 .isNotEmpty()
-                .allSatisfy(rule ->
-                        assertThat(rule.path("health").asText()).as("%s", rule).isEqualTo("ok"));
+                .allMatch(rule -> rule.path("health").asText().equals("ok"));
     }
 
-    /** It ends with the lab. */
-    private void startPrometheus() throws Exception {
-        Path settings = Files.writeString(
-                lab.folder().resolve("prometheus.yml"), """
+    private void startPrometheus() throws IOException {
+        Path directory = cluster.folder();
+        Files.writeString(directory.resolve("prometheus.yml"), """
                 global: {scrape_interval: 2s, evaluation_interval: 2s}
-                rule_files: ["%1$s/alerts.yml"]
+                rule_files: ["%s/alerts.yml"]
                 scrape_configs:
                   - job_name: sfo
                     scheme: https
-                    authorization: {credentials_file: "%2$s/token"}
-                    tls_config: {ca_file: "%2$s/keys/ca.crt", server_name: %3$s}
+                    authorization: {credentials_file: token}
+                    tls_config: {ca_file: keys/ca.crt, server_name: %s}
                     static_configs:
                       - targets: ["10.77.0.11:7802", "10.77.0.12:7802"]
-                """.formatted(SHIPPED, lab.folder(), Settings.Tls.MEMBER));
-        new ProcessBuilder(lab.atClient(List.of(
-                        "prometheus",
-                        "--config.file=" + settings,
-                        "--storage.tsdb.path=" + lab.folder().resolve("prometheus"),
-                        "--web.listen-address=127.0.0.1:9090")))
-                .redirectErrorStream(true)
-                .redirectOutput(lab.folder().resolve("prometheus.log").toFile())
-                .start();
-        until(
-                "Prometheus is ready",
-                () -> exec.run(call(), curl("http://127.0.0.1:9090/-/ready"), "")
-                        .ok());
+                """.formatted(SHIPPED, Settings.Tls.MEMBER));
+        client().spawn("""
+                prometheus --config.file=%1$s/prometheus.yml --storage.tsdb.path=%1$s/prometheus \\
+                    --web.listen-address=127.0.0.1:9090
+                """.formatted(directory));
+        until("Prometheus is ready", () -> client().succeeds(CURL + "http://127.0.0.1:9090/-/ready"));
     }
 
     /** Long enough for the agent's periodic observation to see it. */
-    private void resyncSlowly() throws Exception {
-        onA("cdp disable tank -y");
-        inside("a", "dd", "if=/dev/urandom", "of=/srv/sfo/demo/tank/changes", "bs=1M", "count=45", "conv=fsync");
+    private void resyncSlowly() {
+        a.sfo.must("cdp disable tank -y");
+        a.sh("dd if=/dev/urandom of=" + TANK + "/changes bs=1M count=45 conv=fsync");
         // Set only now, because the limit would also have slowed down the initial copy.
-        Files.writeString(lab.folder().resolve("a/sfo.conf"), "sfo.resync-limit = 1M\n", StandardOpenOption.APPEND);
-        lab.killAgent("a");
-        lab.startAgent("a");
-        sfo.await(
-                "a",
-                "a has rejoined",
-                LIMIT,
-                status -> Sfo.allUp(status)
-                        && Sfo.group(status).path("servedHere").asBoolean());
-        onA("cdp enable tank");
+        a.addSettings("sfo.resync-limit = 1M");
+        a.killAgent();
+        cluster.start();
+        a.sfo.awaitServing();
+        a.sfo.must("cdp enable tank");
     }
 
-    private void assertProgressIsShownButNotStored() throws Exception {
+    private void assertProgressIsShownButNotStored() {
+        String measureJournal = "cd " + a.data() + "/journal; wc -c *";
         awaitCopied(5L << 20);
-        long journal = journalBytes();
-        for (String appliance : Lab.APPLIANCES) {
-            for (String command : List.of("status", "cdp show")) {
-                assertThat(sfo.must(appliance, command.split(" ")))
-                        .containsPattern(BAR)
-                        .contains("copying");
-            }
+        String journal = a.sh(measureJournal);
+        for (Node node : cluster.nodes()) {
+            assertThat(node.sfo.text("status")).containsPattern(BAR).contains("copying");
+            assertThat(node.sfo.text("cdp show")).containsPattern(BAR).contains("copying");
         }
         awaitCopied(15L << 20);
-        assertThat(journalBytes()).as("the journal of a").isPositive().isEqualTo(journal);
+        assertThat(a.sh(measureJournal)).contains(".log").isEqualTo(journal);
     }
 
-    private void awaitCopied(long bytes) throws IOException {
-        sfo.await(
-                "a",
+    private void awaitCopied(long bytes) {
+        a.sfo.await(
                 bytes + " bytes are copied",
-                LIMIT,
-                status -> Sfo.group(status).at("/mirrors/0/resync/doneBytes").asLong() >= bytes);
+                s -> s.mirror().at("/resync/doneBytes").asLong() >= bytes);
     }
 
-    private long journalBytes() throws IOException {
-        try (Stream<Path> files = Files.walk(lab.folder().resolve("a/data/journal"))) {
-            return files.filter(Files::isRegularFile)
-                    .mapToLong(file -> file.toFile().length())
-                    .sum();
-        }
-    }
-
-    private void assertEveryPanelHasData(String time) throws Exception {
+    private void assertEveryPanelHasData(String time) throws IOException {
         JsonNode dashboard =
                 Json.MAPPER.readTree(SHIPPED.resolve("grafana-dashboard.json").toFile());
         List<String> queries = new ArrayList<>(dashboard.findValuesAsText("expr"));
@@ -177,49 +135,27 @@ class PrometheusIT extends LabStories {
         }
     }
 
-    private void lint(String address) throws Exception {
-        String host = Settings.Tls.MEMBER + ":7802";
-        List<String> request = curl(
-                "--cacert",
-                lab.folder() + "/keys/ca.crt",
-                "--resolve",
-                host + ":" + address,
-                "--header",
-                "Host: " + address,
-                "--oauth2-bearer",
-                TOKEN,
-                "https://" + host + "/metrics");
-        String metrics = exec.need(call(), request, "");
-        assertThat(metrics).contains("sfo_group_serving");
-        exec.need(call(), List.of("promtool", "check", "metrics"), metrics);
+    private void lint(Node node) {
+        client().sh(CURL + """
+                --cacert %1$s/keys/ca.crt --resolve %2$s:7802:%3$s --header 'Host: %3$s' --oauth2-bearer %4$s \\
+                    https://%2$s:7802/metrics >/run/metrics
+                grep sfo_group_serving /run/metrics
+                promtool check metrics </run/metrics
+                """.formatted(cluster.folder(), Settings.Tls.MEMBER, node.address(), TOKEN));
     }
 
     private JsonNode awaitSeries(String query) {
-        return await(query)
-                .atMost(LIMIT)
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(500))
-                .until(() -> series(query, ""), found -> !found.isEmpty());
+        return Wait.until(query, () -> series(query, ""), found -> !found.isEmpty());
     }
 
     /** @param time a Unix timestamp; empty for now */
-    private JsonNode series(String query, String time) throws Exception {
-        return api("query", "--data-urlencode", "query=" + query, "--data", "time=" + time)
+    private JsonNode series(String query, String time) throws IOException {
+        return api("query?time=" + time + "&query=" + URLEncoder.encode(query, StandardCharsets.UTF_8))
                 .path("result");
     }
 
-    private JsonNode api(String path, String... options) throws Exception {
-        List<String> argv = new ArrayList<>(curl("http://127.0.0.1:9090/api/v1/" + path));
-        argv.addAll(List.of(options));
-        return Json.MAPPER.readTree(exec.need(call(), argv, "")).path("data");
-    }
-
-    private List<String> curl(String... arguments) {
-        return lab.atClient(Stream.concat(Stream.of("curl", "-sSf", "--noproxy", "*"), Stream.of(arguments))
-                .toList());
-    }
-
-    private static Call call() {
-        return Call.within(Duration.ofMinutes(1));
+    private JsonNode api(String path) throws IOException {
+        String response = client().sh(CURL + "'http://127.0.0.1:9090/api/v1/" + path + "'");
+        return Json.MAPPER.readTree(response).path("data");
     }
 }

@@ -1,133 +1,102 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.parallel.ExecutionMode.CONCURRENT;
+import static sfo.it.scenario.HostFiles.LETTER;
+import static sfo.it.scenario.HostFiles.awaitLetterServed;
+import static sfo.it.scenario.HostFiles.writeLetter;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Lab;
-import sfo.ops.api.Call;
-import sfo.protocol.model.IscsiTarget;
+import org.junit.jupiter.api.parallel.Execution;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.client.StockClients;
 import sfo.testing.LongTest;
 
 /** An administrator restores files onto a served volume. */
 @LongTest
-class RestoreIT extends AdminScenario {
-    @Override
-    String volume() {
-        return "--size 160M";
-    }
+class RestoreIT extends Scenario {
+    @Test
+    @Execution(CONCURRENT)
+    void wholeVolumeRestoreKeepsUsersAndBothVersionsOfALun() {
+        serve(localServers().volume("--size 160M").beforeStart(HostFiles::separateEtc));
+        StockClients clients = StockClients.of(cluster);
+        String backup = cluster.folder() + "/backup/";
+        writeLetter(a, "data");
+        a.sfo.must("target create demo vm --size 16M");
+        assertThat(clients.lunIo("vm", 1, "write -P 1 0 4k")).isTrue();
+        a.sh("rsync -a " + TANK + "/ " + backup + "; umask 077; echo secret-8c1f0 >/run/password");
+        a.sfo.must("move demo --to b");
+        cluster.failBack(b);
+        assertThat(clients.lunIo("vm", 1, "write -P 2 0 4k")).isTrue();
+        a.sfo.must("user add demo alice --password /run/password");
 
-    @Override
-    void beforeTheyStart() throws IOException {
-        lab.separateEtc();
-    }
+        a.sh("rsync -a --delete " + backup + " " + TANK);
+        a.sfo.awaitReason("LUN-REPLACED");
+        awaitLetterServed(cluster, "s", "n");
+        until("the LUN is served", () -> clients.lunIo("vm", 1, "read -P 2 0 4k"));
+        a.sfo.expect(3, "target grow demo vm --size 20M -y");
+        a.sfo.must("share create demo private --smb");
+        assertThat(clients.smbError("private", "ls", "-Ualice%secret-8c1f0")).isEmpty();
+        assertThat(clients.lunIo("vm", 1, "write -P 3 0 4k")).isTrue();
 
-    private boolean succeeds(String... argv) throws Exception {
-        return exec.run(Call.within(LIMIT), lab.atClient(List.of(argv)), "").ok();
-    }
-
-    private boolean io(String command) throws Exception {
-        return succeeds(
-                "qemu-io",
-                "-f",
-                "raw",
-                "-c",
-                command + " 0 4k",
-                "iscsi://" + Lab.ADDRESS + "/" + IscsiTarget.iqn(Lab.GROUP, "vm") + "/1");
-    }
-
-    private boolean aliceLogsIn() throws Exception {
-        return succeeds(
-                "smbclient",
-                "-s",
-                "/dev/null",
-                "-U",
-                "alice%secret-8c1f0",
-                "//" + Lab.ADDRESS + "/private",
-                "-c",
-                "ls");
+        b.sfo.awaitCheck();
+        cluster.failOverTo(b);
+        assertThat(clients.lunIo("vm", 1, "read -P 3 0 4k")).isTrue();
+        assertThat(clients.smbError("private", "ls", "-Ualice%secret-8c1f0")).isEmpty();
+        b.sfo.awaitState("DEGRADED");
+        b.sfo.must("target resolve demo vm --use restored -y");
+        assertThat(clients.lunIo("vm", 1, "read -P 1 0 4k")).isTrue();
+        b.sfo.awaitState("FAILED_OVER");
     }
 
     @Test
-    void wholeVolumeRestoreKeepsUsersAndBothVersionsOfALun() throws Exception {
-        String backup = lab.folder() + "/backup/";
-        writeLetter("a", "data");
-        expect(0, "a", "target create demo vm --size 16M");
-        assertThat(io("write -P 1")).isTrue();
-        shell("a", "rsync -a " + TANK + "/ " + backup + "; umask 077; echo secret-8c1f0 >/run/password");
-        expect(0, "a", "move demo --to b");
-        goHome();
-        assertThat(io("write -P 2")).isTrue();
-        expect(0, "a", "user add demo alice --password /run/password");
+    void servesAReplacedShareDirectory() {
+        reuse(localServers());
+        a.sfo.must("alert set --webhook http://127.0.0.1:9/"); // Monitoring needs a channel.
+        a.sh("cd " + TANK + "; mv data old");
+        writeLetter(a, "data");
+        a.sfo.awaitReason("SHARE-REPLACED");
+        until("an alert is raised", () -> a.sfo.run("alert list").out().contains("demo/smb:s"));
+        b.sfo.must("share reopen demo -y");
+        assertThat(StockClients.of(cluster).smbRead("s", "letter")).isEqualTo(LETTER);
+        awaitLetterServed(cluster, "s", "n");
+        a.sfo.awaitState("NORMAL");
 
-        shell("a", "rsync -a --delete " + backup + " " + TANK);
-        awaitReason("a", "LUN-REPLACED");
-        until("all are served", () -> smbReads("s") && nfsReads("n") && io("read -P 2"));
-        expect(3, "a", "target grow demo vm --size 20M");
-        expect(0, "a", "share create demo private --smb");
-        assertThat(aliceLogsIn()).isTrue();
-        assertThat(io("write -P 3")).isTrue();
-
-        withoutA();
-        mustFailover();
-        assertThat(io("read -P 3")).isTrue();
-        assertThat(aliceLogsIn()).isTrue();
-        awaitState("b", "DEGRADED");
-        expect(0, "b", "target resolve demo vm --use restored");
-        assertThat(io("read -P 1")).isTrue();
-        awaitState("b", "FAILED_OVER");
-    }
-
-    @Test
-    void servesAReplacedShareDirectory() throws Exception {
-        expect(0, "a", "alert set --webhook http://127.0.0.1:9/"); // Monitoring needs a channel.
-        shell("a", "mv " + TANK + "/data " + TANK + "/old");
-        writeLetter("a", "data");
-        awaitReason("a", "SHARE-REPLACED");
-        until("an alert is raised", () -> run("a", "alert list").out().contains("demo/smb:s"));
-        expect(0, "b", "share reopen demo");
-        assertThat(smbReads("s")).isTrue();
-        until("the grace period has ended", () -> nfsReads("n"));
-        awaitState("a", "NORMAL");
-
-        shell("a", "cd " + TANK + "; rm -r data .sfo");
-        writeLetter("a", "data");
-        until("both serve the new directory", () -> smbReads("s") && nfsReads("n"));
-        awaitState("a", "NORMAL");
-        expect(0, "a", "move demo --to b");
+        a.sh("cd " + TANK + "; rm -r data .sfo");
+        writeLetter(a, "data");
+        awaitLetterServed(cluster, "s", "n");
+        a.sfo.awaitState("NORMAL");
+        a.sfo.must("move demo --to b");
     }
 
     @Test
     void recreatedVolumeLeavesTheEarlierCopiesAlone() throws Exception {
-        Path vault = Files.createDirectory(lab.folder().resolve("vault"));
-        expect(0, "a", "share destroy demo n");
-        expect(0, "a", "share destroy demo s");
+        reuse(localServers());
+        Path vault = Files.createDirectory(cluster.folder().resolve("vault"));
         createVolumeWithServices(vault);
-        shell("a", "echo kept >/srv/sfo/demo/docs/data/ledger");
-        expect(0, "a", "auto run offsite");
-        expect(0, "a", "auto destroy offsite");
-        expect(0, "a", "auto destroy nightly");
-        expect(0, "a", "cdp destroy demo/docs");
+        a.sh("echo kept >/srv/sfo/demo/docs/data/ledger");
+        a.sfo.must("auto run offsite");
+        a.sfo.must("auto destroy offsite -y");
+        a.sfo.must("auto destroy nightly -y");
+        a.sfo.must("cdp destroy demo/docs -y");
 
         createVolumeWithServices(vault);
-        assertThat(shell("a", "find " + data("a") + " -name 'demo.docs@*'").lines())
-                .hasSize(2);
-        assertThat(run("a", "auto run offsite").text()).contains("sfo auto adopt demo offsite");
-        expect(3, "a", "auto adopt demo offsite");
-        shell("a", "rsync -a " + vault + "/ /srv/sfo/demo/docs");
-        expect(0, "b", "auto adopt demo offsite");
-        expect(0, "a", "auto run offsite");
+        assertThat(a.sh("find " + a.data() + " -name 'demo.docs@*'")).hasLineCount(2);
+        assertThat(a.sfo.attempt("auto run offsite").text()).contains("sfo auto adopt demo offsite");
+        a.sfo.expect(3, "auto adopt demo offsite -y");
+        a.sh("rsync -a " + vault + "/ /srv/sfo/demo/docs");
+        b.sfo.must("auto adopt demo offsite -y");
+        a.sfo.must("auto run offsite");
         assertThat(vault.resolve("data/ledger")).hasContent("kept");
     }
 
-    private void createVolumeWithServices(Path vault) throws Exception {
-        expect(0, "a", "cdp create demo/docs --size 16M");
-        expect(0, "a", "auto create demo nightly --snap --volume docs --at @monthly --keep 1");
-        expect(0, "a", "auto create demo offsite --sync --volume docs --at @monthly --delete --to " + vault);
-        until("the services have started", () -> !run("a", "auto list").out().contains("RESUMING"));
-        expect(0, "a", "auto run nightly");
+    private void createVolumeWithServices(Path vault) {
+        a.sfo.must("cdp create demo/docs --size 16M");
+        a.sfo.must("auto create demo nightly --snap --volume docs --at @monthly --keep 1");
+        a.sfo.must("auto create demo offsite --sync --volume docs --at @monthly --delete --to " + vault);
+        until("the services have started", () -> !a.sfo.must("auto list").out().contains("RESUMING"));
+        a.sfo.must("auto run nightly");
     }
 }

@@ -2,149 +2,122 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import sfo.agent.lab.Capture;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.Sfo;
-import sfo.agent.lab.Workload;
-import sfo.it.harness.Speakers;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Shell;
+import sfo.it.cluster.Status;
+import sfo.it.cluster.host.AddressWatch;
+import sfo.it.harness.Reply;
 import sfo.it.harness.WallClock;
-import sfo.ops.api.Call;
-import sfo.ops.exec.Exec;
 import sfo.testing.LongTest;
 
 /**
- * However the failed one comes back, it says nothing in the failover address's name until the group is given back to it, and
- * nothing is lost. {@link RebootsIT} has these on embedded hosts, and more.
+ * However a failed appliance returns, it does not use the failover address before the undo, and no write is lost.
+ * {@link RebootsIT} has more cases, on simulated hosts.
  */
 @Tag("I1")
 @Tag("I4")
 @Tag("I7")
 @LongTest
-class ReturnsOnHostsIT extends LabStories {
-    private Path journal() {
-        return lab.folder().resolve("a/data/journal");
-    }
-
-    private Path aside(String name) {
-        return lab.folder().resolve(name);
-    }
-
-    /** Cuts a's power under a client, plays that until a runs and is connected again, and lets b give the group back. */
-    private void lostAndBack(String file, LeaseStories.Befalls takenOverAndReturned) throws Exception {
-        String mac = failoverMac();
-        Workload client = client(file);
-        awaitMore(client, 50);
-        try (Capture capture = lab.capture(Speakers.FILTER)) {
-            Speakers speakers = new Speakers(capture, Lab.ADDRESS, mac);
-            lab.cutPower("a");
-            Instant cut = Instant.now();
-            takenOverAndReturned.happen();
-            aStandsBy();
-            // An agent that has formed its own cluster restarts internally to join the other, which would fail the
-            // undo.
-            sfo.await(
-                    "a",
-                    "a has joined the cluster of b",
-                    LIMIT,
-                    status -> status.path("members").findValuesAsText("state").equals(List.of("up", "up")));
-            awaitMore(client, 20);
-            awaitMirrors("b", "a");
-            sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
-            Instant undo = Instant.now();
-            assertThat(speakers.times("b")).anyMatch(cut::isBefore);
-            assertThat(speakers.times("a")).noneMatch(cut::isBefore);
-            sfo.must("b", "undo", Lab.GROUP);
-            awaitMore(client, 20);
-            awaitMirrors("a", "b");
-            assertThat(speakers.times("a")).anyMatch(undo::isBefore);
-        }
-        assertNothingLost(client);
+class ReturnsOnHostsIT extends Scenario {
+    @BeforeEach
+    void useSharedCluster() {
+        reuse(realServers().stepFaults().tools("tcpdump"));
     }
 
     @Test
-    void withAJournalFromBeforeAnEarlierFailover() throws Exception {
-        lab.killAgent("a");
-        exec.need(
-                Call.within(LIMIT),
-                "cp",
-                "-a",
-                journal().toString(),
-                aside("old").toString());
-        lab.startAgent("a");
-        awaitMirrors("a", "b");
-        lostAndBack("earlier", () -> {
-            mustFailover();
-            lab.powerOn("a");
+    void isolatedAndThenWithAJournalFromBeforeThatFailover() {
+        a.killAgent();
+        inDataDirectory("cp -a journal ../old-journal");
+        a.start();
+        cluster.awaitReady(a);
+        assertSafeReturn(() -> {
+            b.sfo.must("failover demo");
+            lan().isolate(a);
+            a.start();
+            a.sfo.await(
+                    "a suggests a resume",
+                    s -> s.group().path("waiting").asText().contains("sfo resume demo"));
         });
-        lostAndBack("records", () -> {
-            mustFailover();
-            Files.move(journal(), aside("new"));
-            Files.move(aside("old"), journal());
-            lab.powerOn("a");
+        assertSafeReturn(() -> {
+            b.sfo.must("failover demo");
+            inDataDirectory("rm -r journal; mv ../old-journal journal");
+            a.start();
         });
     }
 
     @Test
-    void withoutAJournalAndCutOffAtFirst() throws Exception {
-        lostAndBack("records", () -> {
-            mustFailover();
-            Files.move(journal(), aside("lost"));
-            lab.isolate("a");
-            lab.powerOn("a");
-            until("a runs", () -> type("a", "status").ok());
-            assertThat(type("a", "status").out()).contains("Waiting for b to respond");
-            lab.join();
+    void isolatedAndWithoutAJournal() {
+        assertSafeReturn(() -> {
+            b.sfo.must("failover demo");
+            inDataDirectory("rm -r journal");
+            lan().isolate(a);
+            a.start();
+            a.sfo.await("the agent answers", Status::answers);
+            assertThat(a.sfo.text("status")).contains("Waiting for b to respond");
         });
     }
 
-    /** Of the agent, and of all that it starts. */
     @ParameterizedTest
-    @ValueSource(strings = {"+1h", "-1h"})
-    void withItsClockAnHourOff(String offset) throws Exception {
+    @ValueSource(ints = {1, -1})
+    void withItsClockAnHourOff(int hours) {
         WallClock.assumePossible();
-        Path clock = Files.writeString(aside("clock"), offset);
-        lostAndBack("records", () -> {
-            mustFailover();
-            lab.boot("a");
-            lab.startAgent("a", WallClock.of(clock));
+        assertSafeReturn(() -> {
+            b.sfo.must("failover demo");
+            a.setClock(Duration.ofHours(hours));
+            a.start();
         });
-        assertThat(WallClock.isOff(sfo.status("a").path("members"))).isTrue();
+        assertThat(WallClock.isOff(a.sfo.status().json().path("members"))).isTrue();
+        a.agent.environment.clear(); // The next agent has the real clock.
     }
 
     @Test
-    void cutOffItWaitsAndSaysHowToEndThat() throws Exception {
-        lostAndBack("records", () -> {
-            mustFailover();
-            lab.isolate("a");
-            lab.powerOn("a");
-            sfo.await(
-                    "a",
-                    "a says what it waits for",
-                    LIMIT,
-                    s -> Sfo.group(s).path("waiting").asText().contains("sfo resume " + Lab.GROUP));
-            lab.join();
-        });
-    }
-
-    @Test
-    void inTheMiddleOfTheFailover() throws Exception {
-        lostAndBack("records", () -> {
-            fault("group-host", "hang-ms 8000");
-            CompletableFuture<Exec.Output> failover = CompletableFuture.supplyAsync(this::failover);
-            until("it hangs", () -> !Files.exists(faults().resolve("group-host")));
-            lab.powerOn("a");
+    void duringTheFailover() {
+        assertSafeReturn(() -> {
+            b.failStep("group-host", "hang-ms 8000");
+            CompletableFuture<Reply> failover = b.sfo.begin("failover demo");
+            until("the failover hangs", () -> !b.hasStepFault("group-host") || failover.isDone());
+            a.start();
             assertThat(failover).isNotDone();
-            assertThat(failover.get(LIMIT.toSeconds(), TimeUnit.SECONDS).exit()).isZero();
+            assertThat(failover.join().exit()).as("%s", failover.join()).isZero();
         });
+    }
+
+    private void inDataDirectory(String script) {
+        Shell.LOCAL.sh("cd " + a.data() + "; " + script);
+    }
+
+    /** Cuts the power of a under a client, runs the given steps, heals the network, and undoes the failover. */
+    private void assertSafeReturn(Runnable failOverAndStartHome) {
+        RunningClient writer = cluster.startWriter("records-" + System.nanoTime());
+        writer.awaitWrites(50);
+        AddressWatch address = AddressWatch.start(cluster);
+        a.cutPower();
+        Instant cut = Instant.now();
+        b.sfo.awaitDryRun("failover demo");
+        failOverAndStartHome.run();
+        lan().heal();
+        a.sfo.awaitState("STANDING_BY");
+        cluster.awaitAllUp();
+        writer.awaitWrites(20);
+        cluster.awaitMirrors(b, a);
+        b.sfo.awaitDryRun("undo demo");
+        assertThat(address.times(b)).anyMatch(cut::isBefore);
+        assertThat(address.times(a)).noneMatch(cut::isBefore);
+
+        Instant undo = Instant.now();
+        b.sfo.must("undo demo");
+        writer.awaitWrites(20);
+        cluster.awaitReady(a);
+        assertThat(address.times(a)).anyMatch(undo::isBefore);
+        writer.assertNothingLost();
     }
 }

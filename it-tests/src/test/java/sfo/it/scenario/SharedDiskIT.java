@@ -3,64 +3,51 @@ package sfo.it.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.Sfo;
-import sfo.agent.lab.Workload;
-import sfo.it.harness.Labs;
-import sfo.ops.exec.Exec;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.host.HostStorage;
 import sfo.testing.LongTest;
 
-/** A volume on a disk that both appliances reach: only who is known to be off is taken over from. */
+/** A disk that both appliances reach is taken over only if the active appliance has released it or is known to be off. */
 @Tag("I1")
 @Tag("I4")
 @LongTest
-class SharedDiskIT extends LabStories {
+class SharedDiskIT extends Scenario {
     @Test
-    void silenceIsNoProofThatNobodyWritesToTheSameDisk() throws Exception {
-        onA("cdp create demo/disk --size 64M --shared " + Labs.sharedDisk(lab, Lab.APPLIANCES));
-        onA("share create demo d --nfs --volume disk");
-        Exec.Output unmirrored = type("a", "cdp", "disable", "demo/disk", "-y");
-        assertThat(unmirrored.exit()).as("%s", unmirrored).isEqualTo(2);
-        assertThat(unmirrored.out() + unmirrored.err()).contains("has no mirror");
-        Workload client = atWork(lab.nfsClient("d", "records"));
-        awaitMore(client, 20);
-        sfo.awaitDone("b", LIMIT, "backup", "verify");
-        lab.cutPower("a");
-        sfo.await("b", "b has lost its mirror", LIMIT, s -> !Sfo.replicating(s, "SECONDARY"));
-        Exec.Output refused = failover();
-        assertThat(refused.out() + refused.err()).contains("DISK-UNGUARDED", "--override");
-        assertThat(refused.exit()).isEqualTo(3);
-        mustFailover("--override", "a has no power");
-        awaitMore(client, 20);
-
-        lab.powerOn("a");
-        goHome();
-        awaitMore(client, 20);
-        assertNothingLost(client);
-        assertThat(serves("a")).isTrue();
-    }
-
-    @Test
-    @LongTest
-    void aPlannedMoveNeedsNoOverrideAndLosesNothing() throws Exception {
-        onA("cdp create demo/disk --size 64M --shared " + Labs.sharedDisk(lab, Lab.APPLIANCES));
-        onA("share create demo d --nfs --volume disk");
-        Workload client = atWork(lab.nfsClient("d", "records"));
-        awaitMore(client, 20);
+    void failoverNeedsAnOverrideButAMoveDoesNot() {
+        serve(localServers());
+        a.sfo.must("cdp create demo/disk --size 64M --shared " + HostStorage.sharedDisk(cluster));
+        a.sfo.must("share create demo d --nfs --volume disk");
+        assertThat(a.sfo.expect(2, "cdp disable demo/disk -y").out()).contains("has no mirror");
+        RunningClient writer = cluster.startWriter(cluster.nfsWriter("d", "records"));
+        writer.awaitWrites(20);
 
         // The first move is typed on the standby, the second on the active appliance.
-        for (String to : List.of("b", "a")) {
-            sfo.awaitDone("b", LIMIT, "move", Lab.GROUP, "--to", to, "--dry-run");
-            sfo.must("b", "move", Lab.GROUP, "--to", to);
-            awaitMore(client, 20);
-            for (String appliance : Lab.APPLIANCES) {
-                assertThat(inside(appliance, "cat", "/proc/mounts").contains(" /srv/sfo/demo/disk "))
-                        .as("mounted on %s", appliance)
-                        .isEqualTo(appliance.equals(to));
-            }
+        for (Node destination : List.of(b, a)) {
+            b.sfo.whenReady("move demo --to " + destination);
+            writer.awaitWrites(20);
+            assertThat(cluster.nodes())
+                    .filteredOn(node -> node.sh("cat /proc/mounts").contains(" /srv/sfo/demo/disk "))
+                    .containsExactly(destination);
         }
-        assertNothingLost(client);
+
+        cluster.awaitMirrors(a, b);
+        b.sfo.awaitCheck(check -> Set.of("DISK-UNGUARDED").containsAll(check.blockers()));
+        a.cutPower();
+        b.sfo.await("the mirror is lost", status -> !status.replicatesAs("SECONDARY"));
+        assertThat(b.sfo.refused("DISK-UNGUARDED", "failover demo").out()).contains("--override");
+        b.sfo.must("failover demo --override", "a has no power");
+        writer.awaitWrites(20);
+
+        cluster.start();
+        b.sfo.whenReady("undo demo");
+        cluster.awaitMirrors(a, b);
+        writer.awaitWrites(20);
+        writer.assertNothingLost();
+        assertThat(a.sfo.status().serves()).isTrue();
     }
 }

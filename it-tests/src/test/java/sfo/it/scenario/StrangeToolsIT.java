@@ -1,34 +1,35 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.parallel.ExecutionMode.CONCURRENT;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.NavigableSet;
 import java.util.Random;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.Workload;
+import org.junit.jupiter.api.parallel.Execution;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
 import sfo.it.harness.CrashRound;
+import sfo.it.harness.Reply;
 import sfo.ops.exec.Exec;
 import sfo.testing.LongTest;
 
-/**
- * I2 where a tool of the survivor, at any of its calls, prints garbage or a gigabyte, fails without a word, or hangs: the
- * failover is refused, done or undone.
- */
+/** A failover is refused, completes or is rolled back if any call of a tool prints garbage or a gigabyte, fails silently or hangs. */
 @Tag("I2")
 @LongTest
-class StrangeToolsIT extends LabStories {
+@Execution(CONCURRENT)
+class StrangeToolsIT extends Scenario {
     private static final int ROUNDS = 10;
 
-    /** @param calls how many a failover has of it, at least */
+    /** @param calls the least number of calls in a failover */
     private record Tool(String name, int calls, boolean daemon) {}
 
     private static final List<Tool> TOOLS = List.of(
@@ -39,34 +40,20 @@ class StrangeToolsIT extends LabStories {
             new Tool("smbd", 1, true),
             new Tool("ganesha.nfsd", 1, true),
             new Tool("tgtd", 1, true));
+    private static final List<String> FAULTS = List.of(
+            "printf '\\377\\000{\"a\": [1,\\n'; exit 0", "exit 1", "head -c 1G /dev/zero; exit 0", "exec sleep 3600");
 
-    private enum Way {
-        GARBAGE("printf '\\377\\000{\"a\": [1,\\n'; exit 0"),
-        SILENT_FAILURE("exit 1"),
-        A_GIGABYTE("head -c 1G /dev/zero; exit 0"),
-        HANGS("exec sleep 3600");
-
-        private final String script;
-
-        Way(String script) {
-            this.script = script;
-        }
-    }
-
-    /** @param call the one that is strange, from 0 */
-    private record Round(String tool, Way way, int call) {}
+    /** @param call the faulty call, counted from 0 */
+    private record Round(String tool, String fault, int call) {}
 
     private static List<Round> rounds() {
         long seed = CrashRound.seed();
         System.out.println("seed " + seed);
         List<Round> all = new ArrayList<>();
         for (Tool tool : TOOLS) {
-            for (Way way : Way.values()) {
-                // a daemon that goes on is found by its name, and ended: nothing can be put in its place
-                boolean ends = way == Way.GARBAGE || way == Way.SILENT_FAILURE;
-                for (int call = 0; call < tool.calls() && (ends || !tool.daemon()); call++) {
-                    all.add(new Round(tool.name(), way, call));
-                }
+            // The agent finds a running daemon by its name, so a daemon's stand-in must exit at once.
+            for (String fault : tool.daemon() ? FAULTS.subList(0, 2) : FAULTS) {
+                IntStream.range(0, tool.calls()).forEach(call -> all.add(new Round(tool.name(), fault, call)));
             }
         }
         Collections.shuffle(all, new Random(seed));
@@ -74,83 +61,67 @@ class StrangeToolsIT extends LabStories {
     }
 
     @Test
-    void theFailoverIsRefusedDoneOrUndone() throws Exception {
-        onA("group set demo --lease 4 -y");
-        onA("target create demo disk --volume tank --size 16M");
-        Workload client = client("records");
-        awaitMore(client, 50);
-        NavigableMap<String, NavigableSet<String>> before = withoutA();
-        int strange = 0;
+    void failoverIsRefusedDoneOrUndone() throws Exception {
+        serve(localServers().group("--lease 5"));
+        a.sfo.must("target create demo disk --size 16M");
+        RunningClient writer = cluster.startWriter("records");
+        writer.awaitWrites(50);
+        SurvivorState before = SurvivorState.afterPowerCut(cluster);
+        boolean anyReached = false;
         for (Round round : rounds()) {
-            Path struck = lab.folder().resolve("strange/struck");
-            Path tool = replace(round, struck);
-            Exec.Output reply = type("b", "failover", Lab.GROUP);
-            // The agent may be running the tool at this moment.
-            inside("b", "umount", "--lazy", tool.toString());
-            strange += Files.exists(struck) ? 1 : 0;
-            System.out.println(round + (Files.exists(struck) ? " struck: " : " was not reached: ") + reply.exit());
-
+            Path directory = Files.createTempDirectory(cluster.folder(), "round");
+            String prelude = """
+                    echo >>%1$s/calls
+                    if [ "$(wc -l <%1$s/calls)" -gt %2$d ] && mkdir %1$s/reached 2>/dev/null; then %3$s; fi
+                    """.formatted(directory, round.call(), round.fault());
+            Reply reply = withWrapper(round.tool(), prelude, () -> b.sfo.attempt("failover demo"));
+            boolean reached = Files.exists(directory.resolve("reached"));
+            anyReached |= reached;
+            System.out.println(round + (reached ? ": exit " + reply.exit() : " was not reached"));
             assertThat(reply.exit()).as("%s: %s", round, reply).isIn(0, 3, 4);
             if (reply.exit() == 0) {
-                awaitMore(client, 20);
-                lab.powerOn("a");
-                goHome();
-                awaitMore(client, 20);
-                before = withoutA();
+                writer.awaitWrites(20);
+                cluster.failBack(b);
+                writer.awaitWrites(20);
+                before = SurvivorState.afterPowerCut(cluster);
             } else {
-                assertUndone(round + ": " + reply, before);
+                before.assertRestored(round + ": " + reply);
             }
         }
-        assertThat(strange).as("calls that were strange").isPositive();
-        mustFailover();
-        awaitMore(client, 20);
-        assertNothingLost(client);
+        assertThat(anyReached).as("a faulty call was reached").isTrue();
+        b.sfo.must("failover demo");
+        writer.awaitWrites(20);
+        writer.assertNothingLost();
     }
 
     @Test
-    void aMoveWaitsForADestinationThatRespondsButInspectsItsNicsSlowly() throws Exception {
-        Workload client = client("records");
-        awaitMore(client, 20);
-        Path delayed = lab.folder().resolve("delayed");
-        Path tool = wrap("ip", """
+    void moveWaitsForADestinationThatRespondsButInspectsItsNicsSlowly() throws Exception {
+        serve(localServers());
+        RunningClient writer = cluster.startWriter("records");
+        writer.awaitWrites(20);
+        Path delayed = cluster.folder().resolve("delayed");
+        String prelude = """
                 if [ "$*" = "-j -d -batch -" ]; then
                     questions=$(cat)
                     [[ $questions != *"route show table all"* ]] || { touch %s; sleep 3.5; }
                     exec <<<"$questions"
                 fi
-                """.formatted(delayed));
-        Exec.Output reply = type("a", "move", Lab.GROUP);
-        inside("b", "umount", "--lazy", tool.toString());
-
+                """.formatted(delayed);
+        withWrapper("ip", prelude, () -> a.sfo.must("move demo"));
         assertThat(delayed).exists();
-        assertThat(reply.exit()).as("%s", reply).isZero();
-        awaitMore(client, 20);
-        assertNothingLost(client);
+        writer.awaitWrites(20);
+        writer.assertNothingLost();
     }
 
-    /** On b; each call but that one goes to the tool itself. */
-    private Path replace(Round round, Path struck) throws Exception {
-        Path folder = Files.createDirectories(struck.getParent());
-        Files.deleteIfExists(struck);
-        Path calls = Files.writeString(folder.resolve("calls"), "");
-        return wrap(round.tool(), """
-                echo >>%1$s
-                if [ "$(wc -l <%1$s)" -gt %2$d ] && mkdir %3$s 2>/dev/null; then
-                    %4$s
-                fi
-                """.formatted(calls, round.call(), struck, round.way().script));
-    }
-
-    /** Makes b run {@code prelude} before each call of the tool. Returns the mount point of the wrapper. */
-    private Path wrap(String name, String prelude) throws Exception {
-        Path folder = Files.createDirectories(lab.folder().resolve("strange"));
+    /** Runs a command while b executes {@code prelude} before each call of a tool. */
+    private Reply withWrapper(String name, String prelude, Supplier<Reply> command) throws IOException {
         Path tool = Exec.find(name).orElseThrow();
-        Path real = folder.resolve("real").resolve(name);
-        inside("b", "sh", "-c", "mkdir -p " + real.getParent() + " && cp -n " + tool + " " + real);
-        Path script = Files.writeString(
-                folder.resolve("script"), "#!/bin/bash\n" + prelude + "exec -a " + name + " " + real + " \"$@\"\n");
-        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
-        inside("b", "mount", "--bind", script.toString(), tool.toString());
-        return tool;
+        Path directory = Files.createTempDirectory(cluster.folder(), name);
+        String wrapper = "#!/bin/bash\n%sexec -a %s %s \"$@\"\n".formatted(prelude, name, directory.resolve(name));
+        Files.writeString(directory.resolve("wrapper"), wrapper);
+        b.sh("cd %s; cp %s %s; chmod 755 . wrapper; mount --bind wrapper %2$s".formatted(directory, tool, name));
+        Reply reply = command.get();
+        b.sh("umount --lazy " + tool); // The agent may be running the tool.
+        return reply;
     }
 }

@@ -1,144 +1,142 @@
 package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.parallel.ExecutionMode.CONCURRENT;
+import static sfo.it.scenario.HostFiles.filesContaining;
+import static sfo.it.scenario.HostFiles.writeLetter;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Lab;
+import org.junit.jupiter.api.parallel.Execution;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.client.StockClients;
 import sfo.it.harness.Reply;
-import sfo.ops.api.Call;
-import sfo.ops.exec.Exec;
 import sfo.testing.LongTest;
 
-/** Users, imports and export IDs of a real pair. Each appliance has its own /etc, as real ones do. */
+/** Users, imports and export IDs of a real pair. Each appliance has its own /etc. */
 @LongTest
-class UsersIT extends AdminScenario {
-    @Override
-    void beforeTheyStart() throws IOException {
-        lab.separateEtc();
+@Execution(CONCURRENT)
+class UsersIT extends Scenario {
+    private static final String ADD_TO_OLD_PASSDB =
+            "mkdir -p /var/lib/samba/private; printf 'old\\nold\\n' | pdbedit -s /dev/null -b tdbsam:/run/old.tdb -a -t -u old";
+
+    @BeforeEach
+    void serveWithSeparateAccounts() {
+        serve(localServers().beforeStart(HostFiles::separateEtc));
     }
 
     @Test
     void usersHaveTheSameIdsAndPasswordsAfterAFailover() throws Exception {
-        shell("a", "groupadd -g 4500 family; useradd -u 4001 -G family old");
-        shell("b", "useradd -u 4002 other");
-        expect(0, "a", "user add demo alice --group staff2 --password " + password("first 8c1f0"));
-        shell(
-                "a",
-                "mkdir -p /var/lib/samba/private; printf 'old\\nold\\n' | pdbedit -s /dev/null -b tdbsam:/run/old.tdb -a -t -u old");
-        assertThat(expect(3, "a", "user add demo absent --passdb /run/old.tdb").text())
-                .contains("has no user absent");
-        assertThat(expect(3, "a", "user add demo old --passdb /etc/passwd").text())
-                .contains("expected a Samba user database");
-        expect(0, "a", "user add demo old --passdb /run/old.tdb");
-        assertThat(expect(3, "a", "user add demo thief --uid 4002 --no-password")
-                        .out())
-                .contains("belongs to other");
-        assertThat(expect(2, "b", "user passwd demo nobody2 --password " + password("x"))
-                        .codes())
-                .containsExactly("NOT-FOUND");
-        until("b has the accounts", () -> ids("b").equals(ids("a")));
-        assertThat(ids("b")).contains("uid=70000(alice)", "70001(staff2)", "uid=4001(old)", "4500(family)");
+        a.sh("groupadd -g 4500 family; useradd -u 4001 -G family old");
+        b.sh("useradd -u 4002 other");
+        a.sfo.must("user add demo alice --group staff2 --password " + password(a, "first 8c1f0"));
+        a.sh(ADD_TO_OLD_PASSDB);
+        assertRefused("user add demo absent --passdb /run/old.tdb", "has no user absent");
+        assertRefused("user add demo old --passdb /etc/passwd", "expected a Samba user database");
+        a.sfo.must("user add demo old --passdb /run/old.tdb");
+        assertRefused("user add demo thief --uid 4002 --no-password", "belongs to other");
+        Reply unknown = b.sfo.expect(2, "user passwd demo nobody2 --password " + password(b, "x"));
+        assertThat(unknown.codes()).containsExactly("NOT-FOUND");
+        until("b has the accounts", () -> ids(b).equals(ids(a)));
+        assertThat(ids(b)).contains("uid=70000(alice)", "70001(staff2)", "uid=4001(old)", "4500(family)");
 
-        shell("a", "install -d -m 770 -g staff2 " + TANK + "/team");
-        expect(0, "a", "share create demo team --smb --path team");
-        expect(0, "a", "user passwd demo alice --password " + password("second"));
-        assertThat(smb("alice%first 8c1f0", "ls")).contains("LOGON_FAILURE");
-        assertThat(smb("alice%second", "mkdir hers")).isEmpty();
-        assertThat(smb("old%old", "mkdir his")).contains("ACCESS_DENIED");
-        assertThat(check("b")).noneMatch(code -> code.startsWith("ACCOUNT"));
+        a.sh("install -d -m 770 -g staff2 " + TANK + "/team");
+        a.sfo.must("share create demo team --smb --path team");
+        a.sfo.must("user passwd demo alice --password " + password(a, "second"));
+        assertThat(smbError("alice%first 8c1f0", "ls")).contains("LOGON_FAILURE");
+        assertThat(smbError("alice%second", "mkdir hers")).isEmpty();
+        assertThat(smbError("old%old", "mkdir his")).contains("ACCESS_DENIED");
+        assertThat(b.sfo.check().codes()).noneMatch(code -> code.startsWith("ACCOUNT"));
+        a.sh("sync -f " + TANK);
 
-        shell("a", "sync -f " + TANK);
-        fail("a", "b");
-        mustFailover();
-        assertThat(smb("alice%second", "mkdir hers/more")).isEmpty();
-        assertThat(shell("b", "stat -c %U " + TANK + "/team/hers")).isEqualTo("alice\n");
-        expect(0, "b", "user set demo old --group staff2 --remove-group family");
-        assertThat(smb("old%old", "mkdir his")).isEmpty();
-        expect(0, "b", "user remove demo alice");
-        assertThat(smb("alice%second", "ls")).containsAnyOf("LOGON_FAILURE", "ACCESS_DENIED");
-        assertThat(expect(0, "b", "user list demo").json().findValuesAsText("name"))
-                .containsOnly("old");
+        cluster.failOverTo(b);
+        assertThat(smbError("alice%second", "mkdir hers/more")).isEmpty();
+        assertThat(b.sh("stat -c %U " + TANK + "/team/hers")).isEqualTo("alice\n");
+        b.sfo.must("user set demo old --group staff2 --remove-group family");
+        assertThat(smbError("old%old", "mkdir his")).isEmpty();
+        b.sfo.must("user remove demo alice -y");
+        assertThat(smbError("alice%second", "ls")).containsAnyOf("LOGON_FAILURE", "ACCESS_DENIED");
+        assertThat(b.sfo.must("user list demo").json().findValuesAsText("name")).containsOnly("old");
 
-        lab.powerOn("a");
-        until("a has caught up", () -> ids("a").equals(ids("b")));
-        assertThat(ids("a")).doesNotContain("family");
-        assertThat(filesWith("first 8c1f0")).isEmpty();
+        a.start();
+        until("a has caught up", () -> ids(a).equals(ids(b)));
+        assertThat(ids(a)).doesNotContain("family");
+        assertThat(filesContaining(cluster, "first 8c1f0")).isEmpty();
     }
 
     @Test
-    void aPartialImportIsCountedAndCanBeCompleted() throws Exception {
-        writeLetter("a", "one");
-        Path file = Files.writeString(lab.folder().resolve("exports"), "/old/one *(rw)\n/old/two/deep *(rw)\n");
-        String command = "share import demo " + file + " --root /old=tank";
-        Reply strict = expect(3, "a", command + " --strict");
+    void importsTheExportsAndAUserOfAnotherServer() throws Exception {
+        partialImportIsCountedAndCanBeCompleted();
+        createdDirectoryIsWritableForGuests();
+        importedUserKeepsItsSid();
+    }
+
+    private void partialImportIsCountedAndCanBeCompleted() throws IOException {
+        writeLetter(a, "one");
+        Path file = Files.writeString(cluster.folder().resolve("exports"), "/old/one *(rw)\n/old/two/deep *(rw)\n");
+        String command = "share import demo " + file + " --root /old=tank -y";
+        Reply strict = a.sfo.expect(3, command + " --strict");
         assertThat(strict.text()).contains("1 of 2");
         assertThat(strict.json().at("/body/missingDirectories/0").asText()).isEqualTo("tank:two/deep");
-        expect(0, "a", command + " --strict --create-directories --dry-run");
-        assertThat(shell("a", "ls " + TANK)).doesNotContain("two");
+        a.sfo.must(command + " --strict --create-directories --dry-run");
+        assertThat(a.sh("ls " + TANK)).doesNotContain("two");
+        assertThat(a.sfo.must(command).text()).contains("1 of 2");
 
-        assertThat(expect(0, "a", command).text()).contains("1 of 2");
-        int removed = highestId();
-        expect(0, "a", "share destroy demo one");
-        assertThat(expect(0, "a", command + " --strict --create-directories")
-                        .json()
-                        .at("/body/imported")
-                        .asInt())
-                .isEqualTo(2);
-        assertThat(shell("a", "ls " + TANK + "/two")).isEqualTo("deep\n");
-        assertThat(highestId()).isEqualTo(removed + 2);
-
-        expect(0, "a", "share create demo fresh --smb --guest --path fresh --create-directories");
-        shell("a", "setpriv --reuid 65534 --regid 65534 --clear-groups test -w " + TANK + "/fresh");
-        assertThat(expect(0, "a", "check demo").codes()).doesNotContain("SHARE-UNWRITABLE");
-        shell("a", "chmod 755 " + TANK + "/fresh");
-        assertThat(expect(0, "a", "check demo").codes()).contains("SHARE-UNWRITABLE");
+        int removed = highestExportId();
+        a.sfo.must("share destroy demo one -y");
+        Reply complete = a.sfo.must(command + " --strict --create-directories");
+        assertThat(complete.json().at("/body/imported").asInt()).isEqualTo(2);
+        assertThat(a.sh("ls " + TANK + "/two")).isEqualTo("deep\n");
+        assertThat(highestExportId()).isEqualTo(removed + 2);
     }
 
-    @Test
-    void aUserWhoMovesInKeepsItsSid() throws Exception {
-        shell("a", "useradd -u 4001 old; mkdir -p /var/lib/samba/private");
-        shell("a", "printf 'old\\nold\\n' | pdbedit -s /dev/null -b tdbsam:/run/old.tdb -a -t -u old -U 1234");
+    private void createdDirectoryIsWritableForGuests() {
+        a.sfo.must("share create demo fresh --smb --guest --path fresh --create-directories");
+        a.sh("setpriv --reuid 65534 --regid 65534 --clear-groups test -w " + TANK + "/fresh");
+        assertThat(a.sfo.must("check demo").codes()).doesNotContain("SHARE-UNWRITABLE");
+        a.sh("chmod 755 " + TANK + "/fresh");
+        assertThat(a.sfo.must("check demo").codes()).contains("SHARE-UNWRITABLE");
+        a.sfo.must("share destroy demo fresh -y");
+    }
+
+    private void importedUserKeepsItsSid() {
+        a.sh("useradd -u 4001 old; " + ADD_TO_OLD_PASSDB + " -U 1234");
         String command = "user add demo old --passdb /run/old.tdb --server-sid S-1-5-21-11-22-33";
-        assertThat(expect(3, "a", command).text()).contains("has another SID");
-        expect(0, "a", "share destroy demo s");
-        expect(0, "a", command);
-        expect(0, "a", "share create demo team --smb");
-        sfo.await("b", "b knows the share", LIMIT, status -> status.toString().contains("team"));
-        fail("a", "b");
-        mustFailover();
-        List<String> lookup =
-                List.of("rpcclient", "-s", "/dev/null", "-U", "old%old", Lab.ADDRESS, "-c", "lookupnames old");
-        assertThat(exec.need(Call.within(LIMIT), lab.atClient(lookup), "")).contains("S-1-5-21-11-22-33-1234");
+        assertRefused(command, "has another SID");
+        a.sfo.must("share destroy demo s -y");
+        a.sfo.must(command);
+        a.sfo.must("share create demo team --smb");
+        cluster.awaitReady(a);
+        cluster.failOverTo(b);
+        assertThat(client().sh("rpcclient -s /dev/null -U old%old -c 'lookupnames old' " + ADDRESS))
+                .contains("S-1-5-21-11-22-33-1234");
     }
 
-    private int highestId() throws IOException {
-        return expect(0, "a", "share list demo").json().findValues("id").stream()
-                .mapToInt(JsonNode::asInt)
-                .max()
-                .orElseThrow();
+    private void assertRefused(String command, String message) {
+        assertThat(a.sfo.expect(3, command).out()).contains(message);
     }
 
-    private String ids(String appliance) throws Exception {
-        return shell(appliance, "id alice 2>&1 || true; id old 2>&1 || true");
+    private int highestExportId() {
+        List<JsonNode> ids = a.sfo.must("share list demo").json().findValues("id");
+        return ids.stream().mapToInt(JsonNode::asInt).max().orElseThrow();
     }
 
-    private String password(String text) throws Exception {
-        shell("a", "umask 077; echo '" + text + "' >/run/password");
-        shell("b", "umask 077; echo '" + text + "' >/run/password");
+    private static String ids(Node node) {
+        return node.sh("id alice 2>&1 || true; id old 2>&1 || true");
+    }
+
+    private static String password(Node node, String text) {
+        node.sh("umask 077; echo '" + text + "' >/run/password");
         return "/run/password";
     }
 
-    /** The error that the server returned; empty on success. */
-    private String smb(String user, String command) throws Exception {
-        List<String> argv =
-                List.of("smbclient", "-s", "/dev/null", "-U", user, "//" + Lab.ADDRESS + "/team", "-c", command);
-        Exec.Output output = exec.run(Call.within(LIMIT), lab.atClient(argv), "");
-        String text = output.out() + output.err();
-        return output.ok() && !text.contains("NT_STATUS") ? "" : text;
+    private String smbError(String user, String command) {
+        return StockClients.of(cluster).smbError("team", command, "-U", user);
     }
 }
