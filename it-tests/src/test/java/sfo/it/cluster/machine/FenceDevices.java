@@ -1,0 +1,49 @@
+package sfo.it.cluster.machine;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Unchecked;
+
+/** Power switches for the members of a machine cluster. Debian's user-mode kernel lacks the netfilter hooks of a lease. */
+public final class FenceDevices {
+    private FenceDevices() {}
+
+    /** Call before the first boot. The devices work until the scenario ends. */
+    public static void install(Cluster cluster) {
+        for (Node member : cluster.members()) {
+            Path state = member.home().resolve("power");
+            Unchecked.run(() -> Files.writeString(state, "on"));
+            MachineNode.of(member).atBoot("printf on >'" + state + "'");
+            // fence_dummy reports success after power_wait. By then, the power has been cut.
+            String device = "agent = fence_dummy, options { status_file = \"" + state + "\", power_wait = 2 }";
+            cluster.members().forEach(peer -> peer.addFence(member, device));
+            cluster.closeAtEnd(cutPowerWhenSwitchedOff(member, state));
+        }
+    }
+
+    private static AutoCloseable cutPowerWhenSwitchedOff(Node member, Path state) {
+        AtomicBoolean wasOff = new AtomicBoolean();
+        Runnable poll = () -> {
+            boolean off = Unchecked.get(() -> Files.readString(state)).strip().equals("off");
+            if (!wasOff.getAndSet(off) && off) {
+                member.cutPower();
+            }
+        };
+        ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+        Future<?> polling = timer.scheduleWithFixedDelay(poll, 0, 100, TimeUnit.MILLISECONDS);
+        return () -> {
+            boolean failed = !polling.cancel(false);
+            timer.shutdown();
+            if (failed) {
+                polling.get();
+            }
+        };
+    }
+}
