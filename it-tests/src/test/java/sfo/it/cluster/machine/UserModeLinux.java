@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import java.io.InputStream;
+import java.math.BigInteger;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import sfo.agent.lab.Programs;
 import sfo.it.cluster.NamespaceCluster;
@@ -166,6 +168,7 @@ public class UserModeLinux implements Shell, AutoCloseable {
         assertThat(hasPower()).as("%s has power already", name).isFalse();
         List<String> argv = new ArrayList<>(List.of("unshare", "--pid", "--kill-child", "--mount-proc", "setsid"));
         argv.addAll(List.of("sh", "-ec", LAUNCH, home().toString(), "10.79.0." + number));
+        argv.addAll(List.of("taskset", "--cpu-list", String.valueOf(processor())));
         argv.addAll(kernel());
         argv.addAll(List.of("mem=" + mebibytes + "M", "con=null", "con0=null,fd:1", "ssl=null", "umid=machine"));
         argv.addAll(root());
@@ -176,6 +179,15 @@ public class UserModeLinux implements Shell, AutoCloseable {
         network.sh("for nic in 0 1 2; do ip link set p${nic}" + name + " up; done");
         process = Optional.of(
                 Unchecked.get(() -> Programs.start(network.command(argv), Map.of(), home().resolve("console.log"))));
+    }
+
+    /** The kernel and its programs take turns at every system call, which is much faster on a single processor. */
+    private int processor() {
+        String mask = LOCAL.sh("taskset -p $$").replaceAll(".*: ", "").strip();
+        BigInteger allowed = new BigInteger(mask, 16);
+        int[] processors =
+                IntStream.range(0, allowed.bitLength()).filter(allowed::testBit).toArray();
+        return processors[Math.floorMod(shared.hashCode() + number, processors.length)];
     }
 
     public final void awaitBoot(Duration limit) {
