@@ -11,7 +11,7 @@ enum Tier {
     QUICK,
     HOST,
     LONG,
-    /** Needs a kernel of its own. Only {@code vm-testbed contract} runs these tests. */
+    /** Needs a kernel of its own. Only {@code KernelContractsIT} runs these tests. */
     VM;
 
     /** The JUnit tag, which is also the name used in {@code sfo.tiers}. */

@@ -14,5 +14,5 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 @EnabledIfSystemProperty(
         named = "sfo.testbed",
         matches = "true",
-        disabledReason = "it needs a kernel of its own: it-tests/bin/vm-testbed contract")
+        disabledReason = "it needs a kernel of its own: KernelContractsIT")
 public @interface OnOwnKernel {}

@@ -12,7 +12,7 @@ import sfo.it.cluster.Need;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Shell;
 import sfo.it.cluster.Wait;
-import sfo.it.vm.DrbdFixtureRecorder;
+import sfo.it.kernel.DrbdFixtureRecorder;
 import sfo.testing.Released;
 
 /** Runs a release's agents and saves what they store. Called by {@code it-tests/bin/pin-release}. */

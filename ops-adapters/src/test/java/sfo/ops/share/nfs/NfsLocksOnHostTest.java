@@ -29,7 +29,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.HostTest;
 
-/** NFS-Ganesha with its status monitor. The vm-testbed scenario ganesha adds kernel clients. */
+/** NFS-Ganesha with its status monitor. GaneshaLocksIT adds kernel clients. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ResourceLock("group hosts")
 @HostTest

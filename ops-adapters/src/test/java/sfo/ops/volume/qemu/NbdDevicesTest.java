@@ -27,7 +27,7 @@ import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.testing.HostTest;
 
-/** On what kernel 6.1 shows of its NBD devices; {@code vm-testbed mirror} has real ones. */
+/** On what kernel 6.1 shows of its NBD devices; {@code MirrorFrontEndsIT} has real ones. */
 @Timeout(60)
 class NbdDevicesTest {
     private static final Path OURS = Path.of("/run/sfo/mirror/mirror/g1.tank/nbd");

@@ -19,7 +19,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Volume;
 import sfo.testing.Scripts;
 
-/** On exit codes of open-iscsi 2.1.8; {@code vm-testbed lun} has a real target. */
+/** On exit codes of open-iscsi 2.1.8; {@code SharedLunIT} has a real target. */
 @Timeout(60)
 class IscsiSessionsTest {
     private static final String TARGET = "ip-10.78.0.13:3260-iscsi-iqn.2026-01.test:tank-lun-";

@@ -30,7 +30,7 @@ import sfo.testing.Scripts;
 
 /**
  * A disk with reservations, as {@code sg_persist} 1.46 of a and of b speaks of it. That a real one refuses writes is played by
- * {@code vm-testbed lun}.
+ * {@code SharedLunIT}.
  */
 @Timeout(60)
 class ReservationsTest {

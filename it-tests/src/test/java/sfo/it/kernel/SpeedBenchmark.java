@@ -1,6 +1,7 @@
-package sfo.it.vm;
+package sfo.it.kernel;
 
-import java.io.IOException;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -10,16 +11,19 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import sfo.it.vm.VmTestbed.Scenario;
+import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Status;
+import sfo.it.cluster.machine.FenceDevices;
 
 /**
- * Compares the write speed of three mirrors in the same guests, each below ext4 on a part of one disk. The managed volumes
+ * Compares the write speed of three mirrors in the same guests, each below ext4 on a disk of its own. The managed volumes
  * are in a group with automatic failover, so they hold writes for the vote.
  */
-final class SpeedStory extends EngineStory {
-    static final int DISK_MEBIBYTES = 400;
+class SpeedBenchmark extends Scenario {
     /** The guests' speed drifts from second to second, so many short rounds tell more than a few long ones. */
-    private static final int ROUNDS = 200;
+    private static final int ROUNDS = Integer.getInteger("sfo.rounds", 200);
 
     private static final int TURNS_PER_COMMAND = 50;
     /** The built-in mirror is far enough from the others for fewer rounds. */
@@ -41,30 +45,27 @@ final class SpeedStory extends EngineStory {
     record Result(
             String job, String volume, List<Long> kibPerSecond, long median, double ratio, double low, double high) {}
 
-    SpeedStory(VmLab lab) {
-        super(lab, Scenario.speed, 128, 128, 128);
+    private void createVolumes() {
+        create(Machines.withoutDisks().nodes("a", "b", Cluster.WITNESS).tools("fio", "fence_dummy"));
+        Machines.useKernelNbd(cluster);
+        FenceDevices.install(cluster);
+        String managed = Benchmarks.addDisk(cluster, 'c', 128);
+        String builtin = Benchmarks.addDisk(cluster, 'd', 128);
+        ManualDrbd.create(cluster, Benchmarks.addDisk(cluster, 'e', 128));
+        cluster.serve();
+        a.sh("drbdadm primary r0; mkfs.ext4 -q -E lazy_itable_init=0,lazy_journal_init=0 /dev/drbd0");
+        a.sh("mount --mkdir -o noatime /dev/drbd0 /srv/sfo/demo/manual");
+        a.sfo.must("cdp create demo/managed --engine drbd" + Machines.backings(cluster, managed));
+        a.sfo.must("cdp create demo/builtin --engine builtin --size 127M" + Machines.backings(cluster, builtin));
+        a.sfo.must("group set demo --auto-failover on");
+        a.sfo.await("every link holds writes", Status::holdsWrites);
+        cluster.awaitReady(a);
+        assertThat(Machines.mountedDevice(a, "/srv/sfo/demo/builtin")).startsWith("/dev/nbd");
+        assertThat(a.output("drbdsetup", "show", "sfo-demo.managed")).contains("resource-and-stonith");
     }
 
-    private void createVolumes() throws IOException {
-        lab.configure("kernel-nbd = false", "kernel-nbd = true", members());
-        withDummyFences();
-        createGroup("");
-        for (String member : members()) {
-            lab.must(member, "sed -i s,/dev/loop7,/dev/mapper/disk0, /etc/drbd.conf");
-        }
-        lab.connectDrbd();
-        lab.must(
-                "a",
-                "drbdadm primary r0; mkfs.ext4 -q -E lazy_itable_init=0,lazy_journal_init=0 /dev/drbd0; mount --mkdir -o noatime /dev/drbd0 /srv/sfo/demo/manual");
-        onA("cdp create demo/managed --engine drbd" + on(1));
-        onA("cdp create demo/builtin --engine builtin --size 127M" + on(2));
-        onA("group set demo --auto-failover on");
-        awaitVote("a", "b");
-        Hands.expect(lab.must("a", "findmnt -no SOURCE /srv/sfo/demo/builtin"), "/dev/nbd");
-        Hands.expect(lab.must("a", "drbdsetup show sfo-demo.managed"), "resource-and-stonith");
-    }
-
-    List<Result> measure() throws IOException {
+    @Test
+    void measure() {
         createVolumes();
         for (String volume : VOLUMES) {
             fio("--rw=write --bs=1M --end_fsync=1", List.of(volume));
@@ -90,9 +91,9 @@ final class SpeedStory extends EngineStory {
             VOLUMES.forEach(volume -> results.add(result(job.getKey(), volume, of.apply(volume), of.apply(MANUAL))));
         }
         // A mirror that lost its replica would have been measured without it.
-        lab.must("a", "test -z \"$(dmesg | grep 'conn( Connected -> [^VWS]')\"");
-        must("a", "move demo --dry-run");
-        return results;
+        assertThat(a.output("dmesg")).doesNotContainPattern("conn\\( Connected -> [^VWS]");
+        a.sfo.must("move demo --dry-run");
+        Benchmarks.save(results);
     }
 
     private static Result result(String job, String volume, List<Long> rates, List<Long> reference) {
@@ -112,19 +113,16 @@ final class SpeedStory extends EngineStory {
     }
 
     /** Returns each turn's write rate in KiB/s, field 48 of fio's terse format. fio fills its buffers with random data. */
-    private List<Long> fio(String options, List<String> turns) throws IOException {
+    private List<Long> fio(String options, List<String> turns) {
         String jobs = turns.stream()
                 .map(volume -> " --name=" + volume + " --stonewall --filename=/srv/sfo/demo/" + volume + "/speed")
                 .collect(Collectors.joining());
-        String output =
-                lab.typed("a", "fio --thread --minimal --direct=1 --size=96M " + options + jobs, LIMIT.multipliedBy(2));
+        String output = a.sh("fio --thread --minimal --direct=1 --size=96M " + options + jobs);
         List<Long> rates = output.lines()
                 .filter(line -> line.startsWith("3;"))
                 .map(line -> Long.parseLong(line.split(";", -1)[47]))
                 .toList();
-        if (rates.size() != turns.size() || rates.contains(0L)) {
-            throw new IOException("unexpected output of fio: " + output);
-        }
+        assertThat(rates).as("the rates in %s", output).hasSameSizeAs(turns).doesNotContain(0L);
         return rates;
     }
 }

@@ -1,4 +1,4 @@
-package sfo.it.vm;
+package sfo.it.kernel;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,23 +31,24 @@ import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
 /**
- * Runs in a machine of the lab: asks the adapters of a volume for one thing after the other, as the agent does. Words: the
- * folder of records, the appliance, the claim's generation, the volume's backing, then acts. Says the volume's state after each.
- * In the place of a backing, {@link #NBD} and {@link #FUSE} mean our own mirror, in a file, by either front.
+ * Runs on a machine, calls a volume's adapters as the agent does, and prints the volume's state after each action.
+ * Arguments: the directory of records, the appliance, the claim's generation, the backing, and the actions. The backings
+ * {@link #NBD} and {@link #FUSE} select the built-in mirror with that front end.
  */
-final class VolumeHand {
+final class VolumeDriver {
     static final String MOUNT = "/srv/tank";
     static final String NBD = "nbd";
     static final String FUSE = "fuse";
-    /** Of a volume of our own mirror: more than a machine has memory, with room. */
-    private static final long OWN = 2L << 30;
+    static final int REFUSED = 3;
+    /** More than a machine's memory. */
+    private static final long BUILTIN_SIZE = 2L << 30;
 
     /** On a machine that was given ZFS. */
     private static final boolean POOL = Files.exists(Path.of("/dev/zfs"));
 
     private static final Path RUN = Path.of("/run/sfo");
 
-    /** Its place in the name of an export of our own mirror. */
+    /** The session's position in the name of a built-in mirror's export. */
     private static final int SESSION = 3;
 
     private static final String GROUP = "g1";
@@ -58,24 +59,24 @@ final class VolumeHand {
     private final Volume volume;
     private final Mirror mirror;
     private final Adapter<MountedVolume> mounts;
-    private final Semaphore told = new Semaphore(0);
+    private final Semaphore changes = new Semaphore(0);
     private final PrimaryVolume primary;
     private final MountedVolume mounted;
 
-    private VolumeHand(Path records, String appliance, Claim claim, String backing) {
+    private VolumeDriver(Path records, String appliance, Claim claim, String backing) {
         Exec exec = new Exec();
-        boolean own = backing.equals(NBD) || backing.equals(FUSE);
+        boolean builtin = backing.equals(NBD) || backing.equals(FUSE);
         address = address(appliance);
-        peer = own ? address(appliance.equals("a") ? "b" : "a") : "peer";
+        peer = builtin ? address(appliance.equals("a") ? "b" : "a") : "peer";
         volume = new Volume(
                 "tank",
-                own ? OWN : (POOL ? 200 : 60) << 20,
+                builtin ? BUILTIN_SIZE : (POOL ? 200 : 60) << 20,
                 POOL ? Volume.FileSystem.ZFS : Volume.FileSystem.EXT4,
                 Volume.Mode.SYNCHRONOUS,
                 Volume.LinkLoss.SOLO,
                 7900,
-                own ? Map.of() : Map.of("a", backing, "b", backing));
-        if (own) {
+                builtin ? Map.of() : Map.of("a", backing, "b", backing));
+        if (builtin) {
             Path keys = records.resolve("../../../keys").normalize();
             Settings.Tls tls = new Settings.Tls(
                     keys.resolve(appliance + ".key"), keys.resolve(appliance + ".crt"), keys.resolve("ca.crt"));
@@ -92,7 +93,7 @@ final class VolumeHand {
             mounts = new FileSystemMount(
                     exec, (group, on) -> drbd.disk(group, on.name()).orElseThrow());
         }
-        mirror.watch((group, name) -> told.release());
+        mirror.watch((group, name) -> changes.release());
         primary = new PrimaryVolume(GROUP, volume, appliance, claim);
         mounted = new MountedVolume(GROUP, volume, MOUNT, claim);
     }
@@ -101,25 +102,26 @@ final class VolumeHand {
         return appliance.equals("a") ? "10.78.0.11" : "10.78.0.12";
     }
 
-    public static void main(String[] words) throws HostException {
-        Claim claim = new Claim(Long.parseLong(words[2]), words[2].equals("2") ? "b" : "a", "claim-" + words[2]);
-        VolumeHand hand = new VolumeHand(Path.of(words[0]), words[1], claim, words[3]);
-        for (String act : List.of(words).subList(4, words.length)) {
+    public static void main(String[] arguments) throws HostException {
+        Claim claim =
+                new Claim(Long.parseLong(arguments[2]), arguments[2].equals("2") ? "b" : "a", "claim-" + arguments[2]);
+        VolumeDriver driver = new VolumeDriver(Path.of(arguments[0]), arguments[1], claim, arguments[3]);
+        for (String action : List.of(arguments).subList(4, arguments.length)) {
             try {
-                hand.act(act, claim, Call.within(LIMIT));
+                driver.perform(action, claim, Call.within(LIMIT));
             } catch (HostException e) {
-                System.out.println(act + " is refused: " + e.getMessage());
-                System.exit(1);
+                System.out.println(action + " is refused: " + e.getMessage());
+                System.exit(REFUSED);
             }
-            MirrorState is = hand.mirror.state(GROUP, hand.volume, Call.within(LIMIT));
-            System.out.println(act + ": " + is.role() + " " + is.sync() + " " + is.detail());
+            MirrorState state = driver.mirror.state(GROUP, driver.volume, Call.within(LIMIT));
+            System.out.println(action + ": " + state.role() + " " + state.sync() + " " + state.detail());
         }
         System.exit(0);
     }
 
-    private void act(String act, Claim claim, Call call) throws HostException {
-        String[] words = act.split(" ", -1);
-        switch (words[0]) {
+    private void perform(String action, Claim claim, Call call) throws HostException {
+        String[] arguments = action.split(" ", -1);
+        switch (arguments[0]) {
             case "state" -> {}
             case "stay" -> new Semaphore(0).acquireUninterruptibly();
             case "guard" ->
@@ -138,7 +140,7 @@ final class VolumeHand {
             case "import", "export" -> {
                 PoolImport pools = new PoolImport(new Exec(), (group, on) -> SharedDisk.device(on));
                 ImportedPool pool = new ImportedPool(GROUP, volume, MOUNT, claim);
-                if (act.equals("import")) {
+                if (action.equals("import")) {
                     pools.apply(pool, call);
                 } else {
                     pools.revert(pool, Facts.of("mounted", "no", "folder", "/srv"), call);
@@ -151,9 +153,9 @@ final class VolumeHand {
             }
             case "open" ->
                 System.out.println("target "
-                        + mirror.openTarget(GROUP, volume, claim, words.length > 1, call)
+                        + mirror.openTarget(GROUP, volume, claim, arguments.length > 1, call)
                                 .export());
-            case "connect" -> mirror.connect(GROUP, volume, claim, target(words[1]), false, () -> {}, call);
+            case "connect" -> mirror.connect(GROUP, volume, claim, target(arguments[1]), false, () -> {}, call);
             case "kill" -> {
                 try {
                     String pid = Files.readString(RUN.resolve("mirror/" + GROUP + "." + volume.name() + "/core.pid"));
@@ -162,30 +164,31 @@ final class VolumeHand {
                     throw new HostException("no core daemon to kill: " + e.getMessage(), e);
                 }
             }
-            case "took" -> {
-                Target target = new Target(volume.name(), address, volume.port(), words[1]);
+            case "synced" -> {
+                Target target = new Target(volume.name(), address, volume.port(), arguments[1]);
                 mirror.targetBegins(GROUP, volume, claim, target, call);
-                mirror.targetSynced(GROUP, volume, claim, words[1].split("/", -1)[SESSION], call);
+                mirror.targetSynced(GROUP, volume, claim, arguments[1].split("/", -1)[SESSION], call);
             }
             case "distrust" -> {
                 mirror.disconnect(GROUP, volume, call);
                 mirror.distrust(GROUP, volume, call);
             }
-            case "mirror" -> mirror.mirrored().apply(new MirroredVolume(GROUP, volume, claim, target(words[1])), call);
+            case "mirror" ->
+                mirror.mirrored().apply(new MirroredVolume(GROUP, volume, claim, target(arguments[1])), call);
             case "await" -> {
-                // asked only when there is something new
-                while (!mirror.state(GROUP, volume, call).sync().name().equals(words[1])) {
-                    awaitTold(call);
-                    call.check("waiting for " + words[1]);
+                // No polling: the adapter must announce the change.
+                while (!mirror.state(GROUP, volume, call).sync().name().equals(arguments[1])) {
+                    awaitChange(call);
+                    call.check("waiting for " + arguments[1]);
                 }
             }
-            default -> throw new IllegalArgumentException(act);
+            default -> throw new IllegalArgumentException(action);
         }
     }
 
-    private void awaitTold(Call call) {
+    private void awaitChange(Call call) {
         try {
-            boolean unused = told.tryAcquire(call.left().toMillis(), TimeUnit.MILLISECONDS);
+            boolean unused = changes.tryAcquire(call.left().toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }

@@ -1,0 +1,63 @@
+package sfo.it.kernel;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.Node;
+import sfo.it.release.Fixtures;
+import sfo.ops.api.HostException;
+
+/**
+ * Saves what a release stores for features that embedded appliances lack: managed DRBD, users and units. Called by
+ * {@code it-tests/bin/pin-release}.
+ */
+public final class DrbdFixtureRecorder {
+    /** The machines have no systemd. Only the agent's own records of the unit are archived. */
+    private static final String SYSTEMCTL = """
+            cat >/usr/sbin/systemctl <<'SCRIPT'
+            #!/bin/sh
+            case $1 in
+            start) echo active >/run/unit ;;
+            stop) echo inactive >/run/unit ;;
+            show) printf 'LoadState=loaded\\nUnitFileState=static\\nActiveState=%s\\n' "$(cat /run/unit)" ;;
+            esac
+            SCRIPT
+            chmod 755 /usr/sbin/systemctl
+            systemctl stop
+            mkdir -p /run/systemd/system
+            """;
+
+    private DrbdFixtureRecorder() {}
+
+    /** Arguments: the release's built checkout, and the output directory. */
+    public static void main(String[] arguments) throws IOException, HostException {
+        try (Cluster cluster = Machines.withDisks(64).create()) {
+            Machines.atBoot(cluster, SYSTEMCTL);
+            for (Node member : cluster.members()) {
+                member.addSettings("sfo.allowed-units = [ledger]");
+                member.agent.useBuild(Path.of(arguments[0]));
+            }
+            cluster.serve();
+            Node a = cluster.node("a");
+            Node b = cluster.node("b");
+            a.sfo.must("cdp create demo/tank --engine drbd --size 40M"
+                    + Machines.backings(cluster, a.disk().device()));
+            a.sfo.must("user add demo alice --group staff --no-password");
+            a.sfo.must("service add demo ledger");
+            a.sfo.whenReady("move demo --to b");
+            b.sfo.must("backup now");
+            Fixtures.writeReport(
+                    cluster.folder(),
+                    b.sfo.status().group(),
+                    b.sfo.must("history").json(),
+                    b.sfo.must("backup list").json());
+            for (Node member : cluster.members()) {
+                member.killAgent();
+                // The bind mount reaches this host's directory, which the data disk covers.
+                member.sh("mount --bind " + member.home() + " /mnt; cp -r " + member.data() + " /mnt");
+            }
+            Fixtures.pack(cluster.folder(), Path.of(arguments[1], "drbd.tar.gz"), List.of("a/data", "b/data"));
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package sfo.it.kernel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.testing.LongTest;
+
+/** The replica of a managed DRBD volume moves among three members. */
+@LongTest
+class DrbdSparesIT extends Scenario {
+    @Test
+    void theReplicaMovesByCommandAndAfterAFailover() {
+        serve(Machines.withDisks(32).nodes("a", "b", "c"));
+        Node c = cluster.node("c");
+        LocalRecords records = new LocalRecords(TANK);
+        a.sfo.must("cdp create demo/tank --engine drbd"
+                + Machines.backings(cluster, a.disk().device()));
+        records.writeAndVerify(a);
+        cluster.awaitReady(a, b);
+        // The last change meets a replica whose history the primary has forgotten.
+        for (Node standby : List.of(c, b, c)) {
+            a.sfo.must("group set demo -y --replica " + standby);
+            records.writeAndVerify(a);
+            cluster.awaitReady(a, standby);
+        }
+        assertThat(b.output("drbdadm", "cstate", "sfo-demo.tank")).contains("StandAlone");
+
+        cluster.failOverTo(c);
+        records.writeAndVerify(c);
+        cluster.awaitMirrors(c, b);
+        b.sfo.awaitCheck(check -> check.blockers().equals(List.of("NO-MAJORITY")));
+
+        cluster.start();
+        c.sfo.whenReady("undo demo -y");
+        records.writeAndVerify(a);
+    }
+}

@@ -1,0 +1,43 @@
+package sfo.it.kernel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.machine.UserModeLinux;
+import sfo.ops.exec.Exec;
+import sfo.testing.LongTest;
+
+/** Runs the adapters' tests that need a kernel of their own, on a machine whose DRBD peer has lost its power. */
+@LongTest
+class KernelContractsIT extends Scenario {
+    private static final List<String> TESTS = Machines.ZFS.isPresent()
+            ? List.of("volume.snapshot.ZfsSnapshotsTest")
+            : List.of(
+                    "volume.drbd.DrbdPrimaryTest",
+                    "share.nfs.KernelNfsServerTest",
+                    "share.nfs.KernelNfsImportTest",
+                    "share.nfs.KernelNfsLeaseTest",
+                    "iscsi.KernelIscsiServerTest",
+                    "restore.ReplacedLioLunTest");
+
+    @Test
+    void allRunAndPass() {
+        create(ManualDrbd.onDisks(64).tools("exportfs"));
+        a.cutPower();
+        List<String> argv = Machines.java(
+                UserModeLinux.TARGET + "/lib/*:" + UserModeLinux.TARGET + "/../../ops-adapters/target/test-classes");
+        // The tests export their temporary directories, which must therefore be on a disk.
+        argv.addAll(List.of(
+                "-Dsfo.testbed=true", "-Djava.io.tmpdir=" + b.data(), "org.junit.platform.console.ConsoleLauncher"));
+        argv.addAll(List.of("execute", "--disable-banner", "--disable-ansi-colors", "--fail-if-no-tests"));
+        TESTS.forEach(test -> argv.add("--select-class=sfo.ops." + test));
+
+        Exec.Output report = b.exec(Duration.ofMinutes(23), argv, "");
+
+        assertThat(report.exit()).as("%s", report).isZero();
+        assertThat(report.out()).contains(" 0 containers skipped", " 0 tests skipped", " 0 tests aborted");
+    }
+}

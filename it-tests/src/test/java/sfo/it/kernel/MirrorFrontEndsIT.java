@@ -1,0 +1,112 @@
+package sfo.it.kernel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.ops.exec.Exec;
+import sfo.testing.LongTest;
+
+/** The built-in mirror without agents, through FUSE and through the kernel's NBD client, on machines that are short of memory. */
+@LongTest
+class MirrorFrontEndsIT extends Scenario {
+    /** Leaves 64 MiB. The adapters are as safe from the OOM killer as the agent's unit makes them, and the test's shell is exempt. */
+    private static final String TAKE_MEMORY = """
+            choom -n -900 -p $(pidof java)
+            for each in $(pidof perl) $$; do choom -n -1000 -p $each || [ ! -d /proc/$each ]; done
+            mount --mkdir -t tmpfs -o size=100% none /run/full
+            fallocate -l $(awk '/MemAvailable/ { print int($2 / 1024) - 64 }' /proc/meminfo)M /run/full/taken
+            """;
+
+    private static final String MOUNT = VolumeDriver.MOUNT;
+    private static final String WRITE =
+            "choom -n 0 -- dd if=/dev/zero of=" + MOUNT + "/data/large bs=1M count=96 conv=fsync";
+
+    private final VolumeAdapters fuse = new VolumeAdapters(VolumeDriver.FUSE);
+    private final VolumeAdapters nbd = new VolumeAdapters(VolumeDriver.NBD);
+    private final LocalRecords records = new LocalRecords(MOUNT);
+
+    @Test
+    void survivesLowMemoryAndCrashes() {
+        create(Machines.withoutDisks().beforeStart(Machines::boot));
+        // Standalone, because with a replica each page would reach its disk before the next.
+        assertThat(fuse.must(a, 1, "create", "promote", "format", "serve")).contains("serve: PRIMARY SOLO");
+        assertThat(Machines.mountedDevice(a, MOUNT)).startsWith("/dev/loop");
+        writeWithLowMemory(fuse);
+
+        assertThat(nbd.must(a, 1, "promote")).contains("promote: PRIMARY SOLO");
+        assertThat(Machines.mountedDevice(a, MOUNT)).startsWith("/dev/loop");
+        assertThat(nbd.must(a, 1, "release", "serve")).contains("release: IDLE");
+        assertThat(Machines.mountedDevice(a, MOUNT)).startsWith("/dev/nbd");
+        resync(a, 1, nbd.must(b, 1, "create", "open"));
+        writeWithLowMemory(nbd);
+
+        records.cutPowerWhileWriting(a);
+        b.cutPower();
+        Machines.boot(cluster);
+        assertThat(nbd.must(b, 2, "serve")).contains("serve: PRIMARY SOLO");
+        records.writeAndVerify(b);
+
+        records.startWriter(b, 600);
+        assertThat(nbd.must(b, 2, "kill", "promote")).contains("promote: PRIMARY SOLO");
+        assertThat(records.awaitWriter(b))
+                .as("writes without an error, across the daemon's restart")
+                .isEqualTo(600);
+
+        String returned = nbd.must(a, 2, "state", "open");
+        assertThat(returned).contains("state: IDLE LOST");
+        resync(b, 2, returned);
+        assertThat(nbd.must(b, 2, "release")).contains("release: IDLE CLEAN");
+        assertThat(b.sh("ls /sys/block/nbd*/")).doesNotContain("backend");
+        String target = VolumeAdapters.target(nbd.must(b, 3, "open equal"));
+        assertThat(nbd.must(a, 3, "serve", "mirror " + target)).contains("PRIMARY REPLICATING");
+        records.writeAndVerify(a);
+    }
+
+    /** The writer dirties all free memory before the kernel lowers its limit. The OOM killer may end it, but no daemon. */
+    @ParameterizedTest
+    @ValueSource(strings = {VolumeDriver.FUSE, VolumeDriver.NBD})
+    void survivesExhaustedMemory(String frontEnd) {
+        create(Machines.withoutDisks());
+        a.boot();
+        VolumeAdapters adapters = new VolumeAdapters(frontEnd);
+        assertThat(adapters.must(a, 1, "create", "promote", "format", "serve")).contains("serve: PRIMARY SOLO");
+        String daemons = a.output("pidof", "qemu-storage-daemon");
+
+        withLittleMemory(adapters, WRITE + " || :; sync");
+
+        assertThat(a.output("pidof", "qemu-storage-daemon")).isEqualTo(daemons);
+        records.writeAndVerify(a);
+    }
+
+    private void resync(Node primary, int generation, String opened) {
+        String target = VolumeAdapters.target(opened);
+        assertThat(nbd.must(primary, generation, "connect " + target, "await REPLICATING"))
+                .contains("await REPLICATING: PRIMARY REPLICATING");
+        assertThat(nbd.must(cluster.peerOf(primary), generation, "synced " + target))
+                .contains("SECONDARY REPLICATING");
+    }
+
+    /** Changing the ratio makes the kernel lower its limit of dirty pages, as it has on a host that has long lacked memory. */
+    private void writeWithLowMemory(VolumeAdapters adapters) {
+        withLittleMemory(adapters, "sysctl vm.dirty_ratio=21 vm.dirty_ratio=20; " + WRITE);
+        assertThat(a.output("dmesg")).doesNotContain("Killed process");
+    }
+
+    private void withLittleMemory(VolumeAdapters adapters, String script) {
+        adapters.whileRunning(a, () -> {
+            Exec.Output output = a.exec(Duration.ofMinutes(5), List.of("sh", "-ec", TAKE_MEMORY + script), "");
+            assertThat(output.exit()).as("%s", output).isZero();
+            a.sh("umount /run/full; rm " + MOUNT + "/data/large");
+        });
+        // The FUSE front end refuses discards.
+        if (adapters.equals(nbd)) {
+            a.output("fstrim", MOUNT);
+        }
+    }
+}

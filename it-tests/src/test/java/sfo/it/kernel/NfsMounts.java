@@ -1,0 +1,69 @@
+package sfo.it.kernel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Shell;
+
+/** The export {@code n}, which a machine has mounted at /run/v3 with NFSv3 and at /run/v4 with NFSv4.2. */
+final class NfsMounts {
+    private static final String ACL_WARNING = "NFS-ACL-IGNORED";
+
+    private final Shell host;
+    private int writes;
+
+    /** @param locking {@code lock} or {@code nolock} */
+    NfsMounts(Shell host, String locking) {
+        this.host = host;
+        host.sh("""
+                mount --mkdir -t nfs -o vers=3,%s %s:/n /run/v3
+                mount --mkdir -t nfs -o vers=4.2 %2$s:/n /run/v4
+                """.formatted(locking, Cluster.ADDRESS));
+    }
+
+    /** Makes the NFSv4 client notice a takeover, so that it does not prolong the grace period. */
+    void reconnect() {
+        host.output("stat", "-f", "/run/v4");
+    }
+
+    /** Appends through each version, and reads all writes so far through the other. */
+    void writeAndVerify() {
+        writes++;
+        assertThat(host.sh("""
+                for version in 3 4; do
+                    printf $version | dd of=/run/v$version/from-$version oflag=append conv=notrunc,fsync
+                done
+                cat /run/v4/from-3 /run/v3/from-4
+                """)).isEqualTo("3".repeat(writes) + "4".repeat(writes));
+    }
+
+    /** Returns whether the server enforces POSIX ACLs. If it does not, and only then, {@code sfo check} must warn. */
+    boolean checkAcls(Node active) {
+        assertThat(findings(active)).doesNotContain(ACL_WARNING);
+        active.sh("cd " + Cluster.TANK + "/data\n" + """
+                echo read | tee denied >granted
+                chmod 644 denied; setfacl -m u:2001:- denied
+                chmod 600 granted; setfacl -m u:2001:r granted
+                """);
+        String answers = host.sh("""
+                for file in v3/denied v4/denied v3/granted v4/granted; do
+                    setpriv --reuid 2001 --regid 2001 --clear-groups cat /run/$file || echo refused
+                done | xargs
+                """);
+        boolean enforced = answers.equals("refused refused read read\n");
+        assertThat(findings(active).contains(ACL_WARNING))
+                .as("the warning, after the answers %s", answers)
+                .isEqualTo(!enforced);
+        return enforced;
+    }
+
+    private static List<String> findings(Node active) {
+        return active.sfo
+                .awaitCheck(check -> check.json().findValue("passed") != null
+                        && !check.json().findValuesAsText("code").contains("CHECK-INCOMPLETE"))
+                .json()
+                .findValuesAsText("code");
+    }
+}
