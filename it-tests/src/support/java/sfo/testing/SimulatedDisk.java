@@ -88,9 +88,7 @@ public final class SimulatedDisk implements AutoCloseable {
 
     /** Switches the disk on, without faults, and returns {@link #file}. */
     public Path attachFile(UnaryOperator<List<String>> host) {
-        cutPower();
-        repair();
-        startServer();
+        listen();
         sh(host, MOUNT);
         attachedTo = Optional.of(host);
         return file();
@@ -176,7 +174,10 @@ public final class SimulatedDisk implements AutoCloseable {
         attachedTo = Optional.empty();
     }
 
-    private void startServer() {
+    /** Switches the disk on, without faults, and returns a socket for one NBD client. Disconnecting cuts the power. */
+    public Path listen() {
+        cutPower();
+        repair();
         try {
             Path socket = directory.resolve("socket");
             Files.deleteIfExists(socket);
@@ -190,6 +191,7 @@ public final class SimulatedDisk implements AutoCloseable {
                 server.interrupt();
                 ended.join();
             };
+            return socket;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

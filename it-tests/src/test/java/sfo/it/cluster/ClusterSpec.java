@@ -68,7 +68,7 @@ public final class ClusterSpec {
     /** Puts the volume on a {@link Node#disk} of each member, instead of a file. */
     public ClusterSpec disks(int mebibytes) {
         diskMebibytes = mebibytes;
-        return tools("nbdkit", "nbdfuse");
+        return tools("nbdfuse");
     }
     /** Enables {@link Node#failStep} on real hosts. */
     public ClusterSpec stepFaults() {

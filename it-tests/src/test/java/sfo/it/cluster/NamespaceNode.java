@@ -53,8 +53,9 @@ final class NamespaceNode extends LocalNode {
     /** The disks' caches go first, because the kernel flushes the file systems of a namespace that ends. */
     void endProcesses() {
         if (hasPower() && !disks().isEmpty()) {
-            sh("pkill -KILL -x 'nbdkit|java' || [ $? = 1 ]");
+            sh("pkill -KILL -x 'nbdfuse|java' || [ $? = 1 ]");
         }
+        disks().forEach(disk -> disk.drive().cutPower());
         signalAgent("KILL");
     }
 

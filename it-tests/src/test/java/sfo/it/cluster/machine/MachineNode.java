@@ -56,14 +56,13 @@ public class MachineNode extends Node {
 
     public final UserModeLinux machine;
     private final List<String> bootScripts = new CopyOnWriteArrayList<>();
-    private int allocatedMebibytes;
 
     public MachineNode(MachineCluster cluster, String name) {
         this(cluster, name, new UserModeLinux(cluster, name, cluster.spec.number(name), MEMORY_MEBIBYTES));
         UserModeLinux.assumePossible();
         Path home = machine.home();
-        LOCAL.sh("cd '" + home + "'; truncate -s 4G data.img; truncate -s 16G disks.img; mkfs.ext4 -q data.img");
-        machine.arguments.addAll(List.of("ubd0=" + home.resolve("data.img"), "ubd1=" + home.resolve("disks.img")));
+        LOCAL.sh("cd '" + home + "'; truncate -s 4G data.img; mkfs.ext4 -q data.img");
+        machine.arguments.add("ubd0=" + home.resolve("data.img"));
     }
 
     protected MachineNode(MachineCluster cluster, String name, UserModeLinux machine) {
@@ -173,8 +172,6 @@ public class MachineNode extends Node {
 
     @Override
     protected Disk newDisk(String name, int mebibytes) {
-        Disk disk = new MappedDisk(this, name, "/dev/ubdb", allocatedMebibytes, mebibytes);
-        allocatedMebibytes += mebibytes;
-        return disk;
+        return machine.addDisk(mebibytes);
     }
 }

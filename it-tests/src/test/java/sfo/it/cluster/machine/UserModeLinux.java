@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import sfo.agent.lab.Programs;
+import sfo.it.cluster.Disk;
 import sfo.it.cluster.NamespaceCluster;
 import sfo.it.cluster.Shell;
 import sfo.it.cluster.Switch;
@@ -69,6 +70,7 @@ public class UserModeLinux implements Shell, AutoCloseable {
     /** More kernel arguments for the next boot, such as {@code ubd0=FILE}. */
     public final List<String> arguments = new ArrayList<>();
 
+    private final List<VirtioDisk> disks = new ArrayList<>();
     private final Switch network;
     private final Path shared;
     private final String name;
@@ -157,6 +159,14 @@ public class UserModeLinux implements Shell, AutoCloseable {
         return "eth%d=tuntap,%s,%s".formatted(index, tap, mac);
     }
 
+    /** The first disk is {@code /dev/vda}. */
+    public final synchronized Disk addDisk(int diskMebibytes) {
+        assertThat(hasPower()).as("%s has power while a disk is added", name).isFalse();
+        VirtioDisk disk = new VirtioDisk(this, disks.size(), diskMebibytes);
+        disks.add(disk);
+        return disk;
+    }
+
     /** Returns when the machine runs commands. */
     public final void boot() {
         switchOn();
@@ -169,6 +179,7 @@ public class UserModeLinux implements Shell, AutoCloseable {
         List<String> argv = new ArrayList<>(List.of("unshare", "--pid", "--kill-child", "--mount-proc", "setsid"));
         argv.addAll(List.of("sh", "-ec", LAUNCH, home().toString(), "10.79.0." + number));
         argv.addAll(List.of("taskset", "--cpu-list", String.valueOf(processor())));
+        disks.forEach(disk -> argv.addAll(disk.switchOn()));
         argv.addAll(kernel());
         argv.addAll(List.of("mem=" + mebibytes + "M", "con=null", "con0=null,fd:1", "ssl=null", "umid=machine"));
         argv.addAll(root());
