@@ -108,7 +108,7 @@ class ArchitectureTest {
                             "java.nio.charset..",
                             "java.security..",
                             "com.fasterxml.jackson..",
-                            // reckons with times that it is given
+                            // Computes only with the times that it is given.
                             "com.cronutils..",
                             "org.jspecify.annotations..")
                     .or(belongToAnyOf(
@@ -151,7 +151,7 @@ class ArchitectureTest {
                             "sfo.agent.group..",
                             "sfo.agent.backup..",
                             "sfo.agent.failover.."))
-                    // the control socket's part of the actor tree: its child of the guardian
+                    // ControlPart connects the control socket to the actor system.
                     .and(not(simpleName("ControlPart"))))
             .should()
             .dependOnClassesThat()
@@ -200,7 +200,7 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule processesAreStartedInOnePlace = noClasses()
             .that(not(resideInAnyPackage("sfo.ops.exec.."))
-                    // the demo is no part of an agent: it starts agents, and stock clients as operators would
+                    // The demo is not part of an agent. It starts agents and clients, as an operator would.
                     .and(not(resideInAnyPackage("sfo.agent.demo..", "sfo.agent.lab.."))))
             .should()
             .dependOnClassesThat(belongToAnyOf(ProcessBuilder.class))

@@ -31,7 +31,7 @@ import sfo.protocol.peer.MirrorMessage;
 import sfo.protocol.peer.PeerMessage;
 import sfo.protocol.peer.SurveyMessage;
 
-/** Akka's own mappers, as the agent sets them, carry what the golden files hold; events in JSON, messages in CBOR. */
+/** Checks that Akka's configured serializers round-trip the golden files: events in JSON, messages in CBOR. */
 class SerializersTest {
     private static final Path GOLDEN = Path.of("../protocol/src/test/resources/golden");
     private static final ActorTestKit KIT = ActorTestKit.create(

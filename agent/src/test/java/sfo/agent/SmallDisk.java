@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 
-/** A file system that is soon full, mounted until it is closed; a test without the right to mount is skipped. */
+/** A small tmpfs that stays mounted until it is closed. The test is skipped without permission to mount. */
 public record SmallDisk(Path path) implements AutoCloseable {
-    /** Mounts it as {@code small} in that folder, with these options of tmpfs. */
+    /** Mounts it as {@code small} in the directory, with these tmpfs options. */
     public static SmallDisk in(Path folder, String options) throws IOException, InterruptedException {
         Path small = Files.createDirectory(folder.resolve("small"));
         assumeTrue(
@@ -19,7 +19,7 @@ public record SmallDisk(Path path) implements AutoCloseable {
         return new SmallDisk(small);
     }
 
-    /** A process that another test starts just now has every file of this JVM open until its own program begins. */
+    /** Retries, because a process that another test is starting holds this JVM's open files until it calls exec. */
     @Override
     public void close() {
         Awaitility.await().until(() -> run("umount", path.toString()));

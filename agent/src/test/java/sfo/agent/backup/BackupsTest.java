@@ -383,7 +383,7 @@ class BackupsTest {
         return appliance.ask(Backups.ListAll::new);
     }
 
-    /** 0 if none. */
+    /** The sequence number of a's newest valid backup on b; 0 if there is none. */
     private long newestAtB() throws Exception {
         return list(b()).stream()
                 .filter(v -> v.appliance().equals("a") && v.good() && v.keptBy().equals("b"))

@@ -29,7 +29,7 @@ final class TestPki {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
         generator.initialize(2048);
         authority = generator.generateKeyPair();
-        // one key pair for all appliances of a test: what tells them apart is the certificate's name
+        // All appliances share a key pair. Only the names in their certificates differ.
         appliance = generator.generateKeyPair();
         write("ca.crt", "CERTIFICATE", certificate(name, authority));
     }

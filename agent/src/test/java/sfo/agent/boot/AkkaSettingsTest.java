@@ -25,7 +25,7 @@ class AkkaSettingsTest {
             new Settings.Backups(Duration.ofMinutes(5), 20, Duration.ofHours(1)));
 
     @Test
-    void theAppliancesValuesReachAkka() {
+    void passesSettingsToAkka() {
         Config akka = AkkaSettings.of(SETTINGS).getConfig("akka");
         Config artery = akka.getConfig("remote.artery");
         assertThat(artery.getString("canonical.hostname")).isEqualTo("127.0.0.9");
@@ -35,7 +35,7 @@ class AkkaSettingsTest {
     }
 
     @Test
-    void nobodyIsEverDownedByAMachineAndTheJournalIsSynced() {
+    void disablesAutomaticDowningAndSyncsTheJournal() {
         Config akka = AkkaSettings.of(SETTINGS).getConfig("akka");
         assertThat(akka.getString("cluster.downing-provider-class")).isEmpty();
         assertThat(akka.getStringList("cluster.seed-nodes")).isEmpty();

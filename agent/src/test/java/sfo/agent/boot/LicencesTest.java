@@ -11,16 +11,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The list of licences has what the product ships, in the version that it ships, and nothing else. */
+/** Checks that the licence list matches the shipped libraries and their versions exactly. */
 class LicencesTest {
-    /** As the build resolved it: group:artifact:jar[:classifier]:version:scope. */
+    /** A line of Maven's dependency list: group:artifact:jar[:classifier]:version:scope. */
     private static final Pattern RESOLVED =
             Pattern.compile("\\s+([\\w.-]+):([\\w.-]+):jar(?::native)?:([\\w.-]+):(?:compile|runtime).*");
 
     private static final Pattern LISTED = Pattern.compile("\\| ([\\w.-]+):([\\w.-]+) \\| ([\\w.-]+) \\| (\\S.*) \\|");
 
     @Test
-    void theListIsWhatTheBuildResolved() throws IOException {
+    void listsExactlyTheResolvedDependencies() throws IOException {
         assertThat(found(Path.of("docs/reference/licences.md"), LISTED))
                 .isEqualTo(found(Path.of("target/dependencies.txt"), RESOLVED));
     }

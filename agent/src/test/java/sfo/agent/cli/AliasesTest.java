@@ -6,7 +6,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Who comes from NMC types what they always typed. */
+/** Checks that NMC command syntax is accepted. */
 class AliasesTest {
     @ParameterizedTest
     @CsvSource({
@@ -50,14 +50,14 @@ class AliasesTest {
         "show plugin installed, plugin list",
         "show appliance checkpoint g1, checkpoint show g1",
     })
-    void formOfNmcIsTheSameVerb(String typed, String verb) {
+    void rewritesNmcSyntax(String typed, String verb) {
         assertThat(Aliases.rewrite(List.of(typed.split(" ", -1)))).containsExactly(verb.split(" ", -1));
     }
 
     @ParameterizedTest
     @CsvSource({"status", "failover g1", "group create g1", "setup group simple-failover g1 frobnicate", "show volume x"
     })
-    void otherWordsStay(String typed) {
+    void leavesOtherArgumentsUnchanged(String typed) {
         assertThat(Aliases.rewrite(List.of(typed.split(" ", -1)))).containsExactly(typed.split(" ", -1));
     }
 }

@@ -44,7 +44,7 @@ class CommandRunnerTest {
     private final FakeConsole script = FakeConsole.script();
 
     @Test
-    void failoverHandsOverEverythingThatWasTyped() {
+    void failoverPassesOnEveryOption() {
         int exit = script.words(
                 agent,
                 "failover",
@@ -78,7 +78,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void aReasonThatBeginsWithAnAtSignIsNoFileToRead() {
+    void doesNotExpandAnAtSignInAReason() {
         assertThat(script.words(agent, "failover", "g1", "--reason", "@/etc/hostname"))
                 .isZero();
         assertThat(agent.operators).containsExactly(new Requests.Operator(0, "root", "@/etc/hostname"));
@@ -209,7 +209,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void unknownVerbBringsASuggestion() {
+    void suggestsANameForAnUnknownSubcommand() {
         assertThat(script.types(agent, "failovr g1")).isEqualTo(2);
         assertThat(script.err.toString())
                 .contains("failovr")
@@ -235,7 +235,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void anAgentThatIsTooBusyIsNoDefect() {
+    void doesNotReportABusyAgentAsADefect() {
         agent.outcome = CompletableFuture.failedFuture(
                 new IllegalStateException("group g1 does not answer", new TimeoutException()));
         assertThat(script.types(agent, "undo g1")).isEqualTo(7);
@@ -246,7 +246,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void refusalShowsEvidenceAndEveryReasonWithItsMend() {
+    void refusalShowsEvidenceAndRemedies() {
         agent.outcome = CompletableFuture.completedFuture(Answer.refused(
                         "Refused, nothing touched: a lives.",
                         List.of(new Reason(
@@ -266,7 +266,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void failoverOfAllTakesEachGroupOfTheOtherApplianceAndEndsWithTheWorst() {
+    void failoverOfAllGroupsExitsWithTheWorstResult() {
         agent.groups.add(FakeOperations.view(FakeOperations.group("g2"), "c"));
         agent.groups.add(FakeOperations.view(FakeOperations.group("g3"), "a"));
         agent.outcome = CompletableFuture.completedFuture(Answer.of(ExitCode.ROLLED_BACK, "Rolled back."));
@@ -291,7 +291,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void aLeaseAndWitnessesAreChangedInOneWord() {
+    void changesLeaseAndWitnessesInOneCommand() {
         agent.onlyVote = List.of("w");
         assertThat(script.types(agent, "group set g1 --lease off --witness w --witness w -y"))
                 .as(script.err::toString)
@@ -305,7 +305,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void membersComeGoAndTakeAnothersPlace() {
+    void addsRemovesAndReplacesMembers() {
         script.types(agent, "group add g1 b --nic eth2,spare -y");
         script.types(agent, "group remove g1 a -y");
         script.types(agent, "group replace g1 a b --fo1-nic eth3 --backing tank=/dev/vg0/t --override gone -y");
@@ -339,7 +339,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void onATerminalWhatIsMissingIsAskedFor() {
+    void promptsForMissingArgumentsOnATerminal() {
         FakeConsole person = FakeConsole.person("g7", "", "02:77:00:00:01:02");
         assertThat(person.types(agent, "failover -m")).isZero();
         assertThat(person.questions)
@@ -349,7 +349,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void overrideIsConfirmedByAPersonAndNoMeansNothingIsDone() {
+    void overrideRequiresConfirmation() {
         assertThat(FakeConsole.person("n").words(agent, "failover", "g1", "--override", "it is off"))
                 .isEqualTo(3);
         assertThat(agent.asked).isEmpty();
@@ -373,7 +373,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void aPatternTakesAlongAllThatIsFoundAndMatches() {
+    void patternAddsAllMatchingStorage() {
         assertThat(script.types(agent, "cdp create g1 --drbd web-* --fs xfs --dry-run"))
                 .isZero();
         assertThat(((Requests.NewVolumes) agent.asked.remove(0)).dryRun()).isTrue();
@@ -400,7 +400,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void aResourceSaysItsSizeAndAPatternIsForgotten() {
+    void usesTheDrbdResourceSizeAndForgetsAPattern() {
         script.types(agent, "cdp create g1/db --drbd web-2");
         assertThat(((Requests.NewVolume) agent.asked.get(0)).bytes()).isEqualTo(20L << 30);
         agent.groups.set(0, FakeOperations.view(FakeOperations.G1.withPatterns(List.of("drbd:web-*")), "a"));
@@ -409,7 +409,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void whatIsFoundIsShownWithWhatTakesItAlongAndWhatCouldNotBeLookedAt() {
+    void listsDiscoveredStorageWithCommandsAndScanErrors() {
         assertThat(script.types(agent, "cdp found")).isZero();
         assertThat(script.out.toString()).isEqualTo("""
                 FOUND       SIZE  FS  STATE                VOLUME
@@ -427,7 +427,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void aLunIsTheDiskThatUdevWillNameSo() {
+    void convertsALunToItsUdevPath() {
         script.types(agent, "cdp create g1/x --size 1G --iscsi 10.78.0.9,iqn.2026-01.test:vm");
         script.types(agent, "cdp create g1/y --size 1G --iscsi 10.78.0.9:3261,iqn.2026-01.test:vm,12");
         assertThat(agent.asked)
@@ -492,7 +492,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void allSharesOfOldSettingsAreTakenInOneRequest() throws Exception {
+    void importsAllSharesInOneRequest() throws Exception {
         String typed = "share import g1 " + OLD + "exports " + OLD + "ganesha.conf --root /srv=tank";
         assertThat(script.types(agent, typed + " --dry-run")).isZero();
         assertThat(agent.asked).isEmpty();
@@ -529,7 +529,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void withoutAShareThatCanBeTakenAnImportIsRefused() {
+    void refusesAnImportWithoutUsableShares() {
         assertThat(script.types(agent, "share import g1 " + OLD + "exports -y")).isEqualTo(3);
         assertThat(script.out.toString()).contains("/srv/projects", "--root /srv=VOLUME");
         assertThat(agent.asked).isEmpty();
@@ -700,7 +700,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void operatorWhoLeavesEndsTheWaitNotTheOperation() {
+    void detachingLeavesTheOperationRunning() {
         CompletableFuture<Answer> open = agent.pending();
         script.gone.complete(null);
         assertThatThrownBy(() -> script.types(agent, "failover g1")).isInstanceOf(Console.Gone.class);
@@ -719,7 +719,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void whileTheAgentHasNoActorSystemItSaysSo() {
+    void reportsThatTheAgentIsNotReady() {
         Session session = new Session(
                 script,
                 () -> {
@@ -745,10 +745,10 @@ class CommandRunnerTest {
                 .forEach(sub -> collect(sub, (path + " " + sub.getCommandName()).strip(), paths));
     }
 
-    /** Settings of other servers. */
+    /** Configuration files to import. */
     private static final String OLD = "../ops-adapters/src/test/resources/sfo/ops/share/importer/old/";
 
-    /** Words that make a request, for each verb that answers and ends. */
+    /** Valid arguments for each subcommand that ends by itself. */
     private static final Map<String, String> REQUESTS = Map.ofEntries(
             Map.entry("status", "g1"),
             Map.entry("members", ""),
@@ -831,7 +831,7 @@ class CommandRunnerTest {
             Map.entry("plugin remove", "Xfs"),
             Map.entry("export", "g1"),
             Map.entry("plugin list", ""));
-    /** Those that a person is asked about first. */
+    /** The subcommands that ask for confirmation. */
     private static final Set<String> CONFIRMED = Set.of(
             "group create",
             "group set",
@@ -905,7 +905,7 @@ class CommandRunnerTest {
 
     @ParameterizedTest(name = "sfo {0} -y --json")
     @MethodSource("everyVerbThatEnds")
-    void everyVerbAnswersInJsonOnOneLineAndAsksNothingWithYes(String verb) throws Exception {
+    void everySubcommandPrintsOneJsonLineAndSkipsPromptsWithYes(String verb) throws Exception {
         assertThat(REQUESTS).as("words that make a request of a new verb").containsKey(verb);
         addUnit();
         FakeConsole person = FakeConsole.person();
@@ -913,7 +913,7 @@ class CommandRunnerTest {
                 .as(person.out.toString() + person.err)
                 .isZero();
         assertThat(person.questions).isEmpty();
-        // what it would make is shown to people all the same
+        // Only group create also prints a summary, on standard error.
         assertThat(person.err.length() == 0).isEqualTo(!verb.equals("group create"));
         assertThat(person.out.toString().strip()).isNotEmpty().doesNotContain("\n");
         assertThat(Json.MAPPER.readTree(person.out.toString()).isContainerNode())
@@ -922,7 +922,7 @@ class CommandRunnerTest {
 
     @ParameterizedTest(name = "sfo {0}, and no")
     @MethodSource("everyVerbThatEnds")
-    void whatIsConfirmedIsNotDoneWhenAPersonSaysNo(String verb) {
+    void declinedConfirmationChangesNothing(String verb) {
         addUnit();
         FakeConsole person = FakeConsole.person("no");
         int exit = person.types(agent, (verb + " " + REQUESTS.get(verb)).strip());
@@ -937,7 +937,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void watchShowsTheStatusAgainAndAgainUntilItsOperatorLeaves() {
+    void watchRepeatsTheStatusUntilDetached() {
         FakeConsole person = FakeConsole.person();
         person.terminal = true;
         CompletableFuture<Integer> watch = CompletableFuture.supplyAsync(() -> person.types(agent, "watch g1"));
@@ -951,7 +951,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void watchAsJsonIsALineForEachLook() {
+    void watchPrintsOneJsonLinePerUpdate() {
         FakeConsole pipe = FakeConsole.script();
         CompletableFuture<Integer> watch = CompletableFuture.supplyAsync(() -> pipe.types(agent, "watch --json"));
         await().until(() -> pipe.said.size() >= 2);
@@ -965,7 +965,7 @@ class CommandRunnerTest {
 
     @ParameterizedTest(name = "sfo {0} -h")
     @MethodSource("everyVerb")
-    void everyVerbHasAPage(String verb) {
+    void everySubcommandHasHelp(String verb) {
         assertThat(script.types(agent, (verb + " -h").strip())).isZero();
         assertThat(script.out.toString())
                 .contains("Exit codes:")

@@ -19,7 +19,7 @@ import sfo.agent.operations.Operations;
 public final class FakeConsole implements Console {
     public final StringBuilder out = new StringBuilder();
     final StringBuilder err = new StringBuilder();
-    /** What {@code out} is made of; may be read while a verb still runs. */
+    /** The pieces of {@code out}. Safe to read while a command is running. */
     final List<String> said = new CopyOnWriteArrayList<>();
 
     final List<String> questions = new ArrayList<>();
@@ -45,7 +45,7 @@ public final class FakeConsole implements Console {
         return new FakeConsole(true, List.of(answers));
     }
 
-    /** Types the line; the words are split at single blanks. */
+    /** Runs a command line, split at single spaces. */
     public int types(Operations operations, String line) {
         return words(operations, line.split(" ", -1));
     }

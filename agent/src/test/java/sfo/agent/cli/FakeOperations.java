@@ -85,7 +85,7 @@ public final class FakeOperations
     public static final Instant NOW = Instant.parse("2026-11-22T12:00:00Z");
     public static final GroupDefinition G1 = group("g1");
 
-    /** What was asked for, with who asked. */
+    /** The received requests and their operators. */
     public final List<Object> asked = new CopyOnWriteArrayList<>();
 
     public final List<Requests.Operator> operators = new CopyOnWriteArrayList<>();
@@ -352,7 +352,7 @@ public final class FakeOperations
     @Override
     public CompletionStage<Answer> createVolumes(
             Requests.NewVolumes volumes, Requests.Operator by, Consumer<Progress> listener) {
-        // one alone is known by itself
+        // Record a plain request for one volume as that volume.
         boolean whole = volumes.pattern().isPresent() || volumes.keepData() || volumes.dryRun();
         return act(whole ? volumes : volumes.volumes().get(0), by, listener);
     }

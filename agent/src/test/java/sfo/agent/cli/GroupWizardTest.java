@@ -33,7 +33,7 @@ class GroupWizardTest {
     }
 
     @Test
-    void wordsAloneMakeAGroup() {
+    void createsAGroupFromArgumentsAlone() {
         assertThat(script.types(agent, COMPLETE)).isZero();
         FailoverInterface fo0 = new FailoverInterface(
                 "fo0",
@@ -66,7 +66,7 @@ class GroupWizardTest {
     }
 
     @Test
-    void byThePageOfTheOriginalEverythingIsAskedFor() {
+    void nmcSyntaxPromptsForEveryValue() {
         FakeConsole person = FakeConsole.person(
                 "Bad Name", "g2", "a z", "a b", "", "", "eth0", "", "10.77.0.101", "255.0.255.0", "", "", "", "", "y");
 
@@ -109,7 +109,7 @@ class GroupWizardTest {
     }
 
     @Test
-    void noAtTheEndMeansNothingIsDone() {
+    void declinedConfirmationCreatesNothing() {
         FakeConsole person = FakeConsole.person("no");
         assertThat(person.types(agent, COMPLETE.replace(" -y", " --gateway 10.77.0.254 --home a")))
                 .isEqualTo(3);
@@ -117,7 +117,7 @@ class GroupWizardTest {
     }
 
     @Test
-    void withoutATerminalAllThatIsMissingIsNamedAtOnce() {
+    void listsAllMissingArgumentsWithoutATerminal() {
         assertThat(script.types(agent, "group create")).isEqualTo(2);
         assertThat(script.err.toString())
                 .contains("NAME")
@@ -169,7 +169,7 @@ class GroupWizardTest {
     }
 
     @Test
-    void aWitnessIsAskedForOnlyWhereOneIsKnownAndIsNoMember() {
+    void offersOnlyKnownNonMembersAsWitnesses() {
         agent.onlyVote = List.of("w");
         assertThat(script.types(agent, COMPLETE.replace("-y", "--lease 5 --witness w --witness a -y")))
                 .isEqualTo(2);
@@ -186,7 +186,7 @@ class GroupWizardTest {
     }
 
     @Test
-    void whoIsLedIsAskedForTheWitnessThatThereIs() {
+    void promptsForAnAvailableWitness() {
         agent.onlyVote = List.of("w");
         FakeConsole person =
                 FakeConsole.person("g2", "a b", "", "5", "", "eth0", "eth0", "10.77.0.101/24", "", "", "", "y");

@@ -4,7 +4,9 @@ import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import sfo.agent.control.ControlServer;
 
-/** A control socket with the fake pair behind it, for a look by hand and for tests of the launcher: its path as word. */
+/**
+ * Serves {@link FakeOperations} on the control socket that its argument names, for manual checks and launcher tests.
+ */
 public final class Rehearsal {
     private Rehearsal() {}
 

@@ -353,7 +353,7 @@ class ControlServerTest {
     }
 
     @Test
-    void clientPrintsAndEndsWithTheCode() throws Exception {
+    void clientPrintsOutputAndReturnsTheExitCode() throws Exception {
         Process status = client("status");
         String out = new String(status.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(status.waitFor(20, TimeUnit.SECONDS)).isTrue();

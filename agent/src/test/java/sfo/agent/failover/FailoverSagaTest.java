@@ -171,7 +171,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void anUndoWaitsUntilAChangeIsTakenBack() {
+    void undoWaitsForTheRollbackOfAChange() {
         changing("more");
         CountDownLatch go = hold("revert more");
         ActorRef<Command> actor = start("boot");
@@ -355,7 +355,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void nothingOpensAfterARestartUntilItIsKnownThatAllStillHolds() {
+    void verifiesCompletedStepsBeforeOpeningAfterARestart() {
         store(intended(Kind.FAILOVER, "one", "two", ""));
         host.there.add("one");
         start("boot");
@@ -389,7 +389,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void anotherBootRollsBack() {
+    void rollsBackAfterAReboot() {
         store(intended(Kind.FAILOVER, "one", "two"));
         start("next boot");
         assertThat(ended().ended().orElseThrow().outcome()).isEqualTo(Outcome.UNDONE);

@@ -29,7 +29,7 @@ import sfo.protocol.plan.Resource;
 final class FakeHost implements Host {
     final Set<String> there = ConcurrentHashMap.newKeySet();
     final List<String> acts = new CopyOnWriteArrayList<>();
-    /** What fails ({@code inspect one}, {@code apply one}, {@code revert one}), and how often. */
+    /** How many times each operation fails, by names such as {@code apply one}. */
     final Map<String, Integer> failing = new ConcurrentHashMap<>();
     /** The operations that take effect but report a timeout. */
     final Set<String> lying = ConcurrentHashMap.newKeySet();
@@ -178,7 +178,7 @@ final class FakeHost implements Host {
 
     @Override
     public void passUntil(GroupDefinition group, long nanos, Call call) {
-        // nothing here has a lease
+        // These tests use no lease.
     }
 
     @Override

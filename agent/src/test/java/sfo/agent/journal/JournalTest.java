@@ -71,7 +71,7 @@ class JournalTest {
         assertThat(Journal.check(data, "a", false)).isEmpty();
     }
 
-    /** As Akka stores it: an entity's number, the event's own, and 0. */
+    /** Stores an event under Akka's key format: the entity's number, the sequence number and 0. */
     private void store(long number, String type) throws IOException {
         ByteBuffer key = ByteBuffer.allocate(20).putInt(11).putLong(number).putInt(0);
         PersistentMessage event = PersistentMessage.newBuilder()
@@ -118,7 +118,7 @@ class JournalTest {
         return log;
     }
 
-    /** A power cut in the middle of a write leaves part of it, or all of its length with zeros from somewhere on. */
+    /** A power cut leaves a write either truncated, or at full length with a zeroed tail. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aTornLastRecordLosesNoEarlierEvent(boolean zeros) throws IOException {
@@ -185,7 +185,7 @@ class JournalTest {
         byte[] whole = Files.readAllBytes(log);
         Map<Path, byte[]> before = files();
         int end = lastByte(whole) + 1;
-        // within each of its fragments, and where one ends
+        // Tear the record inside each fragment and at the fragment boundaries.
         for (int at : new int[] {7 << 15, (7 << 15) + 3, 230_000, 8 << 15, 270_000, 9 << 15, end - 1}) {
             restore(before);
             Files.write(log, Arrays.copyOf(Arrays.copyOf(whole, at), whole.length + 4096));
@@ -320,7 +320,7 @@ class JournalTest {
     void aFlippedBitInATableRefusesTheStartWithARemedy() throws IOException {
         Journal.check(data, "a", false);
         write(200);
-        // opened again, the log becomes a table
+        // Reopening converts the log to a table.
         Journal.check(data, "a", false);
         Path table = newest(".sst");
         flip(table, 500);

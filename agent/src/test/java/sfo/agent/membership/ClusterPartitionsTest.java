@@ -28,7 +28,7 @@ class ClusterPartitionsTest {
     }
 
     @Test
-    void ofThoseThatStartTogetherTheLowestNameForms() {
+    void lowestNameFormsTheCluster() {
         assertThat(ClusterPartitions.formsFirst("a", List.of(looking("b", 2), looking("c", 3))))
                 .isTrue();
         assertThat(ClusterPartitions.formsFirst("b", List.of(looking("a", 1), looking("c", 3))))
@@ -44,25 +44,25 @@ class ClusterPartitionsTest {
     }
 
     @Test
-    void whoeverLooksForAClusterIsNoIsland() {
+    void ignoresAPeerWithoutACluster() {
         assertThat(judgements(looking("a", 1), hello("b", 2, OLD, 2))).containsExactly(Verdict.STAY, Verdict.STAY);
     }
 
     @Test
-    void ofTwoIslandsTheYoungerYields() {
+    void youngerClusterYields() {
         assertThat(judgements(hello("a", 1, YOUNG, 1), hello("b", 2, OLD, 2)))
                 .containsExactly(Verdict.YIELD, Verdict.STAY);
     }
 
     @Test
-    void theOneThatWasDownedWhileItWasFrozenYieldsThoughItStillSeesTheOther() {
+    void memberDownedWhileFrozenYields() {
         Hello frozen = hello("a", 1, OLD, 1, 2);
         Hello survivor = hello("b", 2, OLD, 2);
         assertThat(judgements(frozen, survivor)).containsExactly(Verdict.YIELD, Verdict.STAY);
     }
 
     @Test
-    void aSurvivorStaysWhileTheOneThatItDownedStillNamesTheOldCluster() {
+    void survivorStaysWhileDownedPeerReportsTheOldCluster() {
         Hello survivor = new Hello(
                 "a",
                 "1",
@@ -79,7 +79,7 @@ class ClusterPartitionsTest {
     }
 
     @Test
-    void ofTwoThatDownedEachOtherTheHigherClaimStays() {
+    void higherClaimStaysAfterMutualDowning() {
         Hello a = claiming(hello("a", 1, OLD, 1), 4);
         Hello b = claiming(hello("b", 2, OLD, 2), 5);
         assertThat(judgements(a, b)).containsExactly(Verdict.YIELD, Verdict.STAY);
@@ -87,7 +87,7 @@ class ClusterPartitionsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void twoThatAreApartNeverBothYieldAndNeverBothStay(long seed) {
+    void exactlyOneSideOfAPartitionYields(long seed) {
         Random random = new Random(seed);
         for (int i = 0; i < 2000; i++) {
             Hello a = claiming(some("a", 1, random), random.nextInt(3));

@@ -58,14 +58,14 @@ class HelloTest {
     }
 
     @Test
-    void aPeerIsToldWhoAnswers() throws Exception {
+    void helloIdentifiesTheAppliance() throws Exception {
         try (HelloClient client = new HelloClient(Tls.context(TestKeys.of("a")))) {
             assertThat(client.ask(peer("b")).get(10, TimeUnit.SECONDS)).isEqualTo(HELLO);
         }
     }
 
     @Test
-    void whoIsSlowIsGivenMoreTime() throws Exception {
+    void extendsTheTimeoutForASlowPeer() throws Exception {
         stop();
         server = Optional.of(HelloServer.start("127.0.0.1", port, Tls.context(TestKeys.of("b")), () -> {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1_300));
@@ -85,7 +85,7 @@ class HelloTest {
     }
 
     @Test
-    void anotherApplianceThanTheExpectedOneIsNoAnswer() {
+    void rejectsAnAnswerFromTheWrongAppliance() {
         try (HelloClient client = new HelloClient(Tls.context(TestKeys.of("a")))) {
             assertThatThrownBy(() -> client.ask(peer("c")).get(10, TimeUnit.SECONDS))
                     .hasRootCauseInstanceOf(IOException.class)
@@ -109,7 +109,7 @@ class HelloTest {
     }
 
     @Test
-    void thoseThatConnectAndSayNothingDoNotKeepPeersFromAnAnswer() throws Exception {
+    void idleConnectionsDoNotBlockPeers() throws Exception {
         List<Socket> silent = new ArrayList<>();
         try (HelloClient client = new HelloClient(Tls.context(TestKeys.of("a")))) {
             for (int i = 0; i < 40; i++) {
@@ -131,7 +131,7 @@ class HelloTest {
     }
 
     @Test
-    void whoIsTogetherIsAskedSeldomAndAQuickerPaceBeginsAtOnce() {
+    void pollsRarelyInACompleteClusterAndSpeedsUpAtOnce() {
         BlockingQueue<HelloWatch.Sighting> sightings = new LinkedBlockingQueue<>();
         try (HelloWatch watch = new HelloWatch(List.of(peer("b")), new HelloClient(Tls.context(TestKeys.of("a"))))) {
             watch.add(sightings::add);

@@ -77,17 +77,17 @@ public final class Sample {
                 Map.of("a", "", "b", ""));
     }
 
-    /** On a disk that both appliances reach. */
+    /** A volume on a shared disk. */
     public static Volume shared(String name) {
         return volume(name).on(Map.of("a", "shared:/dev/disk/by-id/lun", "b", "shared:/dev/disk/by-id/lun"));
     }
 
-    /** Replicated by snapshots. */
+    /** A btrfs subvolume that is replicated by snapshots. */
     public static Volume subvolume(String name) {
         return volume(name).on(Map.of("a", "btrfs:/srv/pool/" + name, "b", "btrfs:/srv/pool/" + name));
     }
 
-    /** Replicated by snapshots, too. */
+    /** A ZFS dataset that is replicated by snapshots. */
     public static Volume dataset(String name) {
         return on(Volume.FileSystem.ZFS, volume(name)).on(Map.of("a", "zfs:tank/" + name, "b", "zfs:tank/" + name));
     }
@@ -130,7 +130,7 @@ public final class Sample {
                 "files", "tank", MirrorState.Role.SECONDARY, claim(1, "a"), sync, since, 0, "", "the daemon said no");
     }
 
-    /** A side of the volume that was served, or was to be, by a claim. */
+    /** A replica that has recorded this claim. */
     public static MirrorState metBy(Claim claim) {
         return new MirrorState(
                 "files",
@@ -144,12 +144,12 @@ public final class Sample {
                 "");
     }
 
-    /** A side of the volume, of which nothing more is known. */
+    /** A replica in this state, without a timestamp. */
     public static MirrorState side(MirrorState.Sync sync) {
         return mirror(sync, Optional.empty());
     }
 
-    /** What c, which knows of a's first claim, says of the last word of a. */
+    /** A heartbeat from c, under a's first claim, that relays this heartbeat mark of a. */
     public static Beat tells(String mark) {
         Map<String, String> heard = Map.of("a", mark);
         return new Beat("c", "files", "x", 3, claim(1, "a"), false, true, List.of(), List.of(), "m", heard, false);
@@ -167,7 +167,7 @@ public final class Sample {
                 from, "files", "boot-of-" + from, 3, claim, true, false, List.of(), List.of(), "", Map.of(), false);
     }
 
-    /** Neither serves under a claim of its own nor stands by: something is under way there. */
+    /** The heartbeat of a peer that is in the middle of an operation. */
     public static Beat busy(String from, Claim claim) {
         return new Beat(
                 from, "files", "boot-of-" + from, 3, claim, false, false, List.of(), List.of(), "", Map.of(), false);

@@ -11,7 +11,7 @@ class BootIdentityTest {
     }
 
     @Test
-    void theStartOfPidOneIsFoundBehindAnOddName() {
+    void parsesTheStartTimeDespiteAnOddProcessName() {
         String stat = "1 (a b) c) S 0 1 1 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 4711 99 100";
         assertThat(BootIdentity.startTime(stat)).isEqualTo("4711");
     }

@@ -17,7 +17,7 @@ class DataDirectoryTest {
     Path folder = Path.of("set by JUnit");
 
     @Test
-    void isOneAgentsAloneUntilThatEnds() {
+    void locksTheDirectoryUntilClosed() {
         Path data = folder.resolve("data");
         try (DataDirectory first = DataDirectory.open(data)) {
             assertThat(first).isNotNull();
@@ -33,7 +33,7 @@ class DataDirectoryTest {
 
     @Test
     @HostTest
-    void keepsAReserveThatIsFreedWhenTheDiskIsFullAlsoByTheNextStart() throws Exception {
+    void freesTheReserveOnAFullDiskAndAtTheNextStart() throws Exception {
         try (SmallDisk disk = SmallDisk.in(folder, "size=16m")) {
             Path small = disk.path();
             Path reserve = small.resolve("data/reserve");
@@ -54,10 +54,10 @@ class DataDirectoryTest {
         }
     }
 
-    /** The journal is mapped into memory: where it finds no room, the process ends. */
+    /** The journal is memory-mapped, so running out of space would kill the process. */
     @Test
     @HostTest
-    void fullToTheLastByteItStoresNothingAndStartsNothing() throws Exception {
+    void completelyFullDiskReportsAFaultAndRefusesToStart() throws Exception {
         try (SmallDisk disk = SmallDisk.in(folder, "size=16m")) {
             Path small = disk.path();
             Path filling = small.resolve("filling");
@@ -91,7 +91,7 @@ class DataDirectoryTest {
 
     @Test
     @HostTest
-    void keepsFilesInReserveForWhenNoneCanBeMade() throws Exception {
+    void reservesInodes() throws Exception {
         try (SmallDisk disk = SmallDisk.in(folder, "size=16m,nr_inodes=100")) {
             Path small = disk.path();
             Path data = small.resolve("data");
@@ -110,7 +110,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void aPlaceThatIsNoFolderIsRefused() throws IOException {
+    void refusesAPathThatIsNotADirectory() throws IOException {
         Path file = Files.writeString(folder.resolve("file"), "");
         assertThatThrownBy(() -> DataDirectory.open(file.resolve("data")))
                 .isInstanceOf(StartRefused.class)

@@ -26,7 +26,7 @@ import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.ServiceRun.Outcome;
 import sfo.protocol.model.Volume;
 
-/** What of auto-services makes sense, which snapshots go, which files move, what is shown. */
+/** Tests the validation, retention, file selection and status of auto-services. */
 class AutoRulesTest {
     private static final Instant NOON = Sample.NOON;
 
@@ -76,7 +76,7 @@ class AutoRulesTest {
     }
 
     @Test
-    void aSnapNeedsOurMirrorOrAFileSystemThatCanAndAScrubComparesBothSidesWhereItCannot() {
+    void checksSnapshotAndScrubSupportOfTheVolume() {
         assertThat(AutoRules.with(Sample.group(), snap("s", 3, 0)).services()).hasSize(1);
         GroupDefinition onSharedDisk = Sample.group().withVolumes(List.of(Sample.shared("tank")));
         assertThatThrownBy(() -> AutoRules.with(onSharedDisk, snap("s", 3, 0)))
@@ -96,7 +96,7 @@ class AutoRulesTest {
     }
 
     @Test
-    void namesAreUniqueVolumesThereAndSchedulesDue() {
+    void requiresUniqueNameExistingVolumeAndValidSchedule() {
         GroupDefinition one = AutoRules.with(btrfs(), snap("s", 3, 0));
         assertThatThrownBy(() -> AutoRules.with(one, snap("s", 4, 0))).hasMessageContaining("does not already use");
         assertThatThrownBy(() -> AutoRules.with(one, Sample.scrub("t", "pool", "@daily", NOON)))
@@ -110,7 +110,7 @@ class AutoRulesTest {
     }
 
     @Test
-    void whoIsEnabledAgainMissedNothing() {
+    void skipsRunsThatWereDueWhileDisabled() {
         GroupDefinition one = AutoRules.with(btrfs(), snap("s", 3, 0));
         GroupDefinition off = AutoRules.enabled(one, "s", false, NOON.plusSeconds(60));
         assertThat(off.services().get(0).enabled()).isFalse();
@@ -121,7 +121,7 @@ class AutoRulesTest {
     }
 
     @Test
-    void membersThatLackWhatACopyNeedsAreNamed() {
+    void namesMembersWithoutCopyTools() {
         List<Views.SurveyView> surveys = List.of(new Views.SurveyView(
                 "b", List.of(), List.of(new Views.PluginView(AutoService.COPYING, "x", "y", false, List.of("rsync")))));
         GroupDefinition copies = AutoRules.with(btrfs(), sync("/backup"));
@@ -136,7 +136,7 @@ class AutoRulesTest {
     }
 
     @Test
-    void snapshotsAreNamedByTheirTimeAndGoByTheirNumber() {
+    void namesSnapshotsByTimeAndExpiresThemByCount() {
         AutoService service = snap("s", 2, 0);
         List<String> names = List.of(
                 AutoRules.snapshot(service, List.of(), NOON.minusSeconds(7200)),
@@ -147,7 +147,7 @@ class AutoRulesTest {
     }
 
     @Test
-    void andByTheirAgeButTheNewestStays() {
+    void expiresSnapshotsByAgeButKeepsTheNewest() {
         AutoService service = snap("s", 0, 3);
         String old = AutoRules.snapshot(service, List.of(), NOON.minus(Duration.ofDays(4)));
         String older = AutoRules.snapshot(service, List.of(), NOON.minus(Duration.ofDays(5)));
@@ -159,7 +159,7 @@ class AutoRulesTest {
     }
 
     @Test
-    void whatAnotherMadeIsNeverRemoved() {
+    void neverExpiresForeignSnapshots() {
         AutoService service = snap("s", 1, 1);
         List<String> names = List.of(
                 AutoRules.snapshot(service, List.of(), NOON),
@@ -185,7 +185,7 @@ class AutoRulesTest {
         "'', 0, 100, a, true",
         "'', 0, 101, a, false",
     })
-    void aFileMovesIfItFitsInEveryRespect(String pattern, int days, long bytes, String path, boolean fits) {
+    void tiersOnlyFilesThatMatchEveryCriterion(String pattern, int days, long bytes, String path, boolean fits) {
         Instant modified = NOON.minus(Duration.ofDays(10));
         assertThat(AutoRules.fits(new Selection(pattern, days, bytes), path, 100, modified, NOON))
                 .isEqualTo(fits);
@@ -209,7 +209,7 @@ class AutoRulesTest {
     }
 
     @Test
-    void aSnapshotIsLaterByNameThanThoseThatAreThereWhateverTheClockSays() {
+    void newSnapshotSortsLastDespiteAWrongClock() {
         AutoService service = snap("s", 1, 0);
         String first = AutoRules.snapshot(service, List.of("t-2030-01-01T000000.000Z", "mine"), NOON);
         assertThat(first).isEqualTo("s-2026-05-04T120000.000Z");
@@ -218,9 +218,9 @@ class AutoRulesTest {
         assertThat(AutoRules.expired(service, List.of(first, second), NOON)).containsExactly(first);
     }
 
-    /** Whose pool a copy is in may have changed, or it was brought back from older. */
+    /** The destination may have changed hands, or been restored from an older copy. */
     @Test
-    void aStreamBeginsAtTheLastSnapshotThatIsOnBothSides() {
+    void sendsFromTheNewestCommonSnapshot() {
         AutoService sync = sync("btrfs://vault/srv");
         assertThat(AutoRules.common(sync, List.of(), List.of())).isEmpty();
         assertThat(AutoRules.common(sync, List.of("1"), List.of())).isEmpty();
@@ -232,7 +232,7 @@ class AutoRulesTest {
     }
 
     @Test
-    void aServiceWhoseDestinationIsOnAnUnseenApplianceIsSuspendedAndShown() {
+    void suspendsAServiceWhoseDestinationIsDown() {
         Map<String, List<String>> peers = Map.of("b", List.of("10.77.0.12", "10.78.0.12"));
         for (String to : List.of("b:/x", "root@10.78.0.12:/x", "rsync://10.77.0.12/m")) {
             assertThat(AutoRules.unseen(sync(to), peers, peer -> true)).contains("b");
@@ -253,7 +253,7 @@ class AutoRulesTest {
     }
 
     @Test
-    void aFailureIsShownUntilARunEndsWell() {
+    void showsAFailureUntilARunSucceeds() {
         ServiceRun failed = new ServiceRun("a", NOON, Optional.of(NOON), Outcome.FAILED, "no space left");
         ServiceHistory history = ServiceHistory.NONE.and(failed);
         Reason reason = wrong(history).orElseThrow();
@@ -271,7 +271,7 @@ class AutoRulesTest {
     }
 
     @Test
-    void aRunWhoseEndNobodySawIsNoLongerRunning() {
+    void interruptedRunIsNotShownAsRunning() {
         ServiceRun open = new ServiceRun("a", NOON, Optional.empty(), Outcome.RUNNING, "");
         ServiceHistory settled = ServiceHistory.NONE.and(open).settled();
         assertThat(settled.runs()).singleElement().satisfies(run -> {
@@ -287,7 +287,7 @@ class AutoRulesTest {
     }
 
     @Test
-    void noOperatorStartsTwoOnOneVolume() {
+    void refusesASecondManualRunOnOneVolume() {
         Timetable.Entry wanted = new Timetable.Entry("files", sync("/x"), Optional.empty(), false, false);
         Timetable.Entry runs = new Timetable.Entry("files", snap("s", 1, 1), Optional.empty(), true, false);
         Timetable.Entry elsewhere = new Timetable.Entry("web", snap("s", 1, 1), Optional.empty(), true, false);

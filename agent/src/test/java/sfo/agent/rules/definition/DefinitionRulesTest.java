@@ -27,7 +27,7 @@ class DefinitionRulesTest {
     private static final GroupDefinition GROUP = Sample.group();
 
     @Test
-    void aNewShareGetsAnIdThatNoneHasAndAVersionThatIsHigher() {
+    void newShareGetsAnUnusedIdAndRaisesTheVersion() {
         GroupDefinition more = with(GROUP, share("more", Protocol.SMB, "tank"));
         assertThat(more.version()).isEqualTo(GROUP.version() + 1);
         assertThat(more.shares()).extracting(Share::id).containsExactly(1, 2, 3);
@@ -39,7 +39,7 @@ class DefinitionRulesTest {
     }
 
     @Test
-    void manySharesAreOneChangeOrNone() {
+    void addsSharesAtomically() {
         GroupDefinition more = with(GROUP, share("x", Protocol.SMB, "tank"), share("x", Protocol.NFS, "tank"));
         assertThat(more.version()).isEqualTo(GROUP.version() + 1);
         assertThat(more.shares()).extracting(Share::id).containsExactly(1, 2, 3, 4);
@@ -50,7 +50,7 @@ class DefinitionRulesTest {
     }
 
     @Test
-    void whatIsWrongIsNamedWithWhatWasExpected() {
+    void errorsNameTheValueAndTheExpectation() {
         refused(() -> with(GROUP, share("x", Protocol.SMB, "pool")), "volume \"pool\"", "tank");
         refused(
                 () -> with(Sample.with(GROUP.interfaces(), List.of(), List.of()), share("x", Protocol.SMB, "pool")),
@@ -115,7 +115,7 @@ class DefinitionRulesTest {
     }
 
     @Test
-    void aGroupIsNotMadeWhereAMemberIsSilentOrLacksSomething() {
+    void refusesAGroupWithASilentOrUnpreparedMember() {
         Views.NicView used = new Views.NicView("eth0", "02:00:00:00:00:01", true, List.of(), "carries the mirrors");
         Views.NicView other = new Views.NicView("eth9", "02:00:00:00:00:02", true, List.of(), "free");
         Views.PluginView samba = new Views.PluginView("SmbServer", "share", "", false, List.of("smbd (samba)"));
@@ -130,7 +130,7 @@ class DefinitionRulesTest {
     }
 
     @Test
-    void whatSpeaksAgainstAMemberIsNamedOnceAndOnlyIfTheGroupNeedsIt() {
+    void reportsEachRelevantPrerequisiteOnce() {
         Views.NicView free = new Views.NicView("eth0", "02:00:00:00:00:01", true, List.of(), "free");
         Views.NicView used = new Views.NicView("eth0", "02:00:00:00:00:02", true, List.of(), "carries the mirrors");
         Views.NicView more = new Views.NicView("eth1", "02:00:00:00:00:03", true, List.of(), "free");
@@ -183,7 +183,7 @@ class DefinitionRulesTest {
     }
 
     @Test
-    void aMacOfOneOfTwoInterfacesLeavesTheOtherAndEverythingElse() {
+    void changingOneMacLeavesEverythingElse() {
         GroupDefinition two = Sample.with(
                         List.of(Sample.slot("fo0", "10.77.0.100/24"), Sample.slot("fo1", "10.79.0.100/24")),
                         GROUP.volumes(),
@@ -214,7 +214,7 @@ class DefinitionRulesTest {
     }
 
     @Test
-    void aShareIsItsProtocolsAndANewOneIsAsItWasAskedFor() {
+    void identifiesSharesByProtocolAndKeepsRequestedSettings() {
         Requests.NewShare asked = new Requests.NewShare(
                 "docs", Protocol.NFS, "tank", "x/y", true, false, List.of("10.0.0.0/8"), Map.of("k", "v"));
         GroupDefinition more = with(GROUP, asked);
@@ -234,7 +234,7 @@ class DefinitionRulesTest {
     }
 
     @Test
-    void eachSettingOfAShareIsChangedByItself() {
+    void changesEachShareSettingIndependently() {
         Share home = DefinitionRules.withChanged(
                         GROUP,
                         new Requests.ShareChange(
@@ -253,7 +253,7 @@ class DefinitionRulesTest {
     }
 
     @Test
-    void aVolumeKeepsWhatWasAskedForAndGoesOnlyWithoutItsShares() {
+    void volumeKeepsItsSettingsAndCannotBeRemovedWithShares() {
         Volume made =
                 made(Sample.with(GROUP.interfaces(), List.of(), List.of()), volume("pool", Map.of("b", "/dev/sdb")));
         assertThat(made)
@@ -314,7 +314,7 @@ class DefinitionRulesTest {
     }
 
     @Test
-    void aVolumeWithDisksOfTargetsStaysAndOneBesideItGoes() {
+    void refusesToRemoveOnlyVolumesWithLuns() {
         GroupDefinition targets = Sample.with(
                         GROUP.interfaces(), List.of(Sample.volume("tank"), Sample.volume("pool")), List.of())
                 .withTargets(List.of(Sample.target("vm", 1)));

@@ -25,7 +25,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Volume;
 
-/** Group files of a, which serves it, and b. */
+/** The group "files" is active on a, and b is its standby. */
 class DiscoveryRulesTest {
     private static final Volume WEB_1 = Sample.volume("web-1").on(Map.of("a", "drbd:web-1", "b", "drbd:web-1"));
     private static final GroupDefinition GROUP =
@@ -68,12 +68,12 @@ class DiscoveryRulesTest {
         "btrfs:/tank/*/vm, btrfs:/tank/a/vm, true",
         "btrfs:/tank/(, btrfs:/tank/(, true"
     })
-    void aPatternIsAShells(String pattern, String name, boolean matches) {
+    void matchesPatternsLikeAShell(String pattern, String name, boolean matches) {
         assertThat(DiscoveryRules.matches(pattern, name)).isEqualTo(matches);
     }
 
     @Test
-    void whatTravelsIsNamedAndWhatCouldWithItsCommand() {
+    void showsTheVolumeOrTheCommandThatAddsIt() {
         StorageView drbd = storage("drbd:", "drbd:web-1", "drbd:web-2", "drbd:Web", "drbd:docs", "drbd:busy");
         assertThat(said(travels(
                         "a",
@@ -90,7 +90,7 @@ class DiscoveryRulesTest {
     }
 
     @Test
-    void whatOnlyOneMemberHasTravelsOnlyIfItsKindAllowsThat() {
+    void storageOnOneMemberCanBeAddedOnlyIfItsKindAllows() {
         SurveyView a = has("a", storage("drbd:", "drbd:web-2"), storage("btrfs:", "btrfs:/tank/home"));
         assertThat(said(travels("a", a, has("b", storage("drbd:"), storage("btrfs:", "btrfs:/tank/home")))))
                 .satisfiesExactly(
@@ -101,7 +101,7 @@ class DiscoveryRulesTest {
     }
 
     @Test
-    void whoDoesNotTellWhatItHasIsNamed() {
+    void namesMembersWithoutASurvey() {
         SurveyView a = has("a", storage("drbd:", "drbd:web-2"));
         assertThat(said(travels("a", a, has("b", new StorageView("drbd:", List.of(), "drbdadm hangs")))))
                 .containsExactly("drbd:web-2 | cannot list the storage on b: drbdadm hangs");
@@ -114,7 +114,7 @@ class DiscoveryRulesTest {
     }
 
     @Test
-    void aPoolTravelsAsTheVolumeThatItIsTheFileSystemOf() {
+    void mapsAPoolToItsVolume() {
         GroupDefinition group =
                 Sample.with(List.of(), List.of(Sample.on(Volume.FileSystem.ZFS, Sample.volume("pool"))), List.of());
         SurveyView a =
@@ -132,14 +132,14 @@ class DiscoveryRulesTest {
     }
 
     @Test
-    void aPatternTakesAllThatMatchesAndDoesNotTravelYet() {
+    void patternSelectsMatchesOutsideAnyGroup() {
         Taken taken = taken("drbd:web-*", "drbd:web-1", "drbd:web-2", "drbd:web-3", "drbd:other");
         assertThat(taken.against()).isEmpty();
         assertThat(taken.more()).extracting(one -> one.found().name()).containsExactly("drbd:web-2", "drbd:web-3");
     }
 
     @Test
-    void whatTheOtherMemberLacksIsLeftOutAndSaid() {
+    void skipsAndReportsStorageThatAMemberLacks() {
         List<TravelView> found = travels(
                 "a",
                 has("a", storage("drbd:", "drbd:web-2", "drbd:web-3", "drbd:only-a")),
@@ -155,7 +155,7 @@ class DiscoveryRulesTest {
     }
 
     @Test
-    void ifOneOfThemCannotTravelNoneDoes() {
+    void oneUnusableMatchRefusesThePattern() {
         assertThat(taken("drbd:*", "drbd:web-2", "drbd:busy").against())
                 .containsExactly(new Reason("CANNOT-TRAVEL", Weight.BLOCKS, "drbd:busy: it is in use", ""));
         StorageView two = storage("btrfs:", "btrfs:/tank/a/vm", "btrfs:/tank/b/vm");
@@ -169,14 +169,14 @@ class DiscoveryRulesTest {
     }
 
     @Test
-    void aPatternOfNothingNamesWhatThereIs() {
+    void unmatchedPatternListsExistingStorage() {
         assertThatThrownBy(() -> taken("drbd:wep-*", "drbd:web-1", "drbd:web-2"))
                 .isInstanceOf(Invalid.class)
                 .hasMessageContainingAll("--drbd", "\"wep-*\"", "found: web-1, web-2");
     }
 
     @Test
-    void whatMatchesAPatternAndStaysBehindIsAFinding() {
+    void warnsOfMatchingStorageOutsideTheGroup() {
         GroupDefinition group = GROUP.withPatterns(List.of("drbd:web-*", "btrfs:/tank/*"));
         List<StorageView> storage = new ArrayList<>(List.of(
                 storage("drbd:", "drbd:web-1", "drbd:web-3", "drbd:other"), storage("btrfs:", "btrfs:/tank/My home")));
@@ -207,16 +207,16 @@ class DiscoveryRulesTest {
                 .isEmpty();
     }
 
-    /** Who may make a subvolume chooses its name, and root copies the command. */
+    /** Users choose subvolume names, and root pastes the suggested command into a shell. */
     @Test
-    void aNameIsNeverACommandOfItsOwn() {
+    void quotesNamesInSuggestedCommands() {
         SurveyView a = has("a", storage("btrfs:", "btrfs:/tank/o';reboot;'"));
         assertThat(said(travels("a", a, has("b", storage("btrfs:")))).get(0))
                 .endsWith("--btrfs '/tank/o'\\'';reboot;'\\'''");
     }
 
     @Test
-    void whereNobodyAnswersThatIsSaid() {
+    void reportsAnUnansweredScan() {
         GroupDefinition group = GROUP.withPatterns(List.of("drbd:web-*", "drbd:vm-*"));
         List<StorageView> silent = DiscoveryRules.unanswered(group.patterns());
         assertThat(silent).hasSize(1);
@@ -226,7 +226,7 @@ class DiscoveryRulesTest {
     }
 
     @Test
-    void whatTravelsAndIsNotFoundIsNamedUnlessNobodyCouldLook() {
+    void reportsMissingStorageUnlessTheScanFailed() {
         GroupDefinition group = GROUP.withPatterns(List.of("drbd:web-*"));
         assertThat(DiscoveryRules.findings(List.of(group), group, false, List.of(storage("drbd:", "drbd:other"))))
                 .satisfiesExactly(Says.reason("NOT-FOUND", Weight.WARNS, "drbd:web-1", "sfo cdp found files"));
@@ -237,7 +237,7 @@ class DiscoveryRulesTest {
     }
 
     @Test
-    void aGroupRemembersAPatternOnceAndForgetsItOnAWord() {
+    void storesAPatternOnceAndRemovesItOnRequest() {
         GroupDefinition more =
                 DefinitionRules.withVolumes(GROUP, List.of(Sample.volume("new")), Optional.of("drbd:w*"));
         assertThat(more.volumes()).hasSize(3);

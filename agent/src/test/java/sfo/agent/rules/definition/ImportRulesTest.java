@@ -40,7 +40,7 @@ class ImportRulesTest {
         "/srv/my scans (2), my scans (2), my-scans-2",
         "/sfo/files/tank/a, a, a"
     })
-    void aPathLiesWhereTheDeepestRootSays(String path, String folder, String name) {
+    void deepestRootMapsThePath(String path, String folder, String name) {
         Import.View view = decided(found(Protocol.NFS, "", path));
         assertThat(view.skipped()).isEmpty();
         Requests.NewShare share = view.shares().get(0).share();
@@ -64,7 +64,7 @@ class ImportRulesTest {
             NFS |            | /srv/home  | share home is mounted there
             SMB | x          | /srv/gone  | directory tank:gone does not exist
             """)
-    void whatCanNotBeTakenSaysWhy(Protocol protocol, String name, String path, String why) {
+    void explainsRefusedShares(Protocol protocol, String name, String path, String why) {
         Import.View view = decided(found(protocol, name == null ? "" : name, path));
         assertThat(view.shares()).isEmpty();
         assertThat(view.skipped())
@@ -73,7 +73,7 @@ class ImportRulesTest {
     }
 
     @Test
-    void ofTwoWithOneNameTheFirstIsTaken() {
+    void importsTheFirstOfDuplicateNames() {
         Import.View view = decided(
                 found(Protocol.SMB, "x", "/srv/gone"),
                 found(Protocol.SMB, "x", "/srv/a"),
@@ -85,7 +85,7 @@ class ImportRulesTest {
     }
 
     @Test
-    void aThousandAreTakenAsTheyAreDefined() {
+    void importsAThousandSharesUnchanged() {
         Import.View view = decided(IntStream.range(0, 1000)
                 .mapToObj(i -> found(Protocol.NFS, "", "/srv/projects/" + i))
                 .toArray(Import.Item[]::new));
@@ -96,7 +96,7 @@ class ImportRulesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"srv=tank", "/srv", "/srv=tank:../x"})
-    void aRootThatIsNoneIsNamed(String text) {
+    void rejectsAnInvalidRoot(String text) {
         assertThatThrownBy(() -> Root.parse(text)).isInstanceOf(Invalid.class).hasMessageContaining("expected");
     }
 

@@ -20,7 +20,7 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.model.Terms;
 import sfo.protocol.model.Volume;
 
-/** Who is a member of a group that exists; b holds it. */
+/** Tests membership changes of a group that is active on b. */
 @Timeout(20)
 class MembersTest {
     private static final GroupDefinition PAIR = Sample.group();
@@ -46,7 +46,7 @@ class MembersTest {
     }
 
     @Test
-    void oneMoreIsHeardBesideTheFormerOnesAndHasTheHomesDevice() {
+    void addedMemberVotesWithFormerMembersAndInheritsTheHomeNic() {
         GroupDefinition both = change(BARE, "", "c");
         assertThat(both.members()).containsExactly("a", "b", "c");
         assertThat(both.home()).isEqualTo("a");
@@ -63,7 +63,7 @@ class MembersTest {
     }
 
     @Test
-    void oneLessIsForgottenOnceTheFormerMembersCountNoMore() {
+    void removedMemberIsDroppedWhenTheChangeSettles() {
         GroupDefinition three = change(BARE, "", "c").settled();
         GroupDefinition both = change(three, "a", "");
         assertThat(both.members()).containsExactly("b", "c");
@@ -75,7 +75,7 @@ class MembersTest {
     }
 
     @Test
-    void whoeverReplacesTheHomeTakesItsPlaceItsDeviceAndItsSideOfTheMirrors() {
+    void replacementInheritsHomeNicAndBackings() {
         GroupDefinition both = change(PAIR, "a", "c", Map.of(), Map.of("tank", "/dev/vg0/tank"));
         assertThat(both.members()).containsExactly("c", "b");
         assertThat(both.home()).isEqualTo("c");
@@ -87,7 +87,7 @@ class MembersTest {
     }
 
     @Test
-    void whoeverJoinsReachesTheDiskThatAllReachByItsName() {
+    void newMemberUsesTheSameSharedDiskPath() {
         GroupDefinition pair = Sample.with(BARE.interfaces(), List.of(Sample.shared("disk")), List.of());
         Volume disk = change(pair, "", "c").volumes().get(0);
         assertThat(disk.backing()).containsOnlyKeys("a", "b", "c").containsEntry("c", "shared:/dev/disk/by-id/lun");
@@ -95,7 +95,7 @@ class MembersTest {
     }
 
     @Test
-    void backToTheFormerMembersNothingOfTheNewOneIsLeft() {
+    void rollbackRemovesTheNewMemberCompletely() {
         GroupDefinition both = change(PAIR, "a", "c");
         Terms former = both.agreed().get(0);
         assertThat(former).isEqualTo(PAIR.terms());
@@ -104,7 +104,7 @@ class MembersTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefusedByName() {
+    void rejectsInvalidMembershipChanges() {
         assertRefused(() -> change(BARE, "", "b"), "member", "b", "already a member (a, b)");
         assertRefused(() -> change(BARE, "z", ""), "member", "z", "one of a, b");
         assertRefused(() -> change(BARE, "b", "c"), "b", "a standby");
@@ -131,7 +131,7 @@ class MembersTest {
     }
 
     @Test
-    void aNewMemberHasToAnswerToKnowTheOthersAndToHaveTheDevice() {
+    void newMemberMustRespondKnowItsPeersAndHaveTheNic() {
         GroupDefinition after = change(BARE, "a", "c");
         String device = Objects.requireNonNull(after.interfaces().get(0).nics().get("c"))
                 .device();

@@ -17,13 +17,13 @@ import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 
-/** A group that is served by the kernel, or as a member of a domain; and what a host may have in its way. */
+/** Tests the rules for kernel servers, domain membership and address conflicts. */
 class ServersRulesTest {
     private static final Domain CORP = new Domain("corp.test", "corp", List.of("10.77.0.2"));
     private static final GroupDefinition BARE = Sample.group().withShares(List.of());
 
     @Test
-    void aMemberNeedsWinbindAndKeepsTheVolumeWithItsAccountUntilItLeaves() {
+    void domainMembershipRequiresWinbindAndPinsTheAccountVolume() {
         GroupDefinition member = DefinitionRules.withDomain(BARE, CORP);
         assertThat(Prerequisites.uses(member, Domain.PLUGIN)).isTrue();
         assertThatThrownBy(() -> DefinitionRules.withoutVolume(member, "tank")).hasMessageContaining("machine account");
@@ -35,7 +35,7 @@ class ServersRulesTest {
     }
 
     @Test
-    void itJoinsItsOwnDomainAgainAndNoOther() {
+    void rejoinsOnlyTheSameDomain() {
         GroupDefinition member = DefinitionRules.withDomain(BARE, CORP);
         Domain moved = new Domain("CORP.test", "corp", List.of("10.77.0.3"));
         assertThat(DefinitionRules.withDomain(member, moved).domain()).contains(moved);
@@ -45,7 +45,7 @@ class ServersRulesTest {
     }
 
     @Test
-    void noApplianceHasToKnowTheAccountsOfItsDomain() {
+    void doesNotRequireLocalDomainAccounts() {
         Map<String, String> options = Map.of("valid users", "bob CORP\\alice");
         GroupDefinition group = BARE.withShares(
                 List.of(new Share("s", Share.Protocol.SMB, "tank", "", false, false, List.of(), 1, options)));
@@ -55,7 +55,7 @@ class ServersRulesTest {
     }
 
     @Test
-    void theKernelTakesThePlaceOfAProgramWhileNothingIsServedByEither() {
+    void switchesToTheKernelServerOnlyWhileUnused() {
         GroupDefinition byKernel = DefinitionRules.byKernel(BARE, KernelServer.NFS, true);
         assertThat(Prerequisites.uses(byKernel, KernelServer.NFS.plugin())).isTrue();
         assertThat(Prerequisites.uses(byKernel, KernelServer.ISCSI.plugin())).isFalse();
@@ -67,7 +67,7 @@ class ServersRulesTest {
     }
 
     @Test
-    void aFailoverAddressThatTheHostHasItselfIsNamedWhateverItsPrefix() {
+    void reportsAFailoverAddressOnTheHostWithAnyPrefix() {
         GroupDefinition group = BARE.withInterfaces(List.of(Sample.slot("fo0", "10.77.0.10/24")));
         NicView nic = new NicView("eth1", "", true, List.of("10.77.0.100/24", "10.77.0.10/32"), "free");
         assertThat(ReadinessRules.addressesTaken(group, List.of(nic)))

@@ -37,7 +37,7 @@ class TargetRulesTest {
     }
 
     @Test
-    void aNewTargetGetsAnIdOfItsOwnAndItsDisksNumbersFilesAndSerials() {
+    void newTargetGetsAnIdAndNumberedLunsWithFilesAndSerials() {
         IscsiTarget made = TargetRules.made(GROUP, wanted("db", Optional.empty(), DISK, DISK), serials, List.of());
         assertThat(made)
                 .isEqualTo(new IscsiTarget(
@@ -56,7 +56,7 @@ class TargetRulesTest {
     }
 
     @Test
-    void whatIsWrongIsNamedWithWhatWasExpected() {
+    void errorsNameTheValueAndTheExpectation() {
         refused(
                 () -> TargetRules.made(GROUP, wanted("vm", Optional.empty(), DISK), serials, List.of()),
                 "\"vm\"",
@@ -80,7 +80,7 @@ class TargetRulesTest {
     }
 
     @Test
-    void disksThatStayKeepTheirNumberAndSerialAndNewOnesComeAfterThem() {
+    void keepsExistingLunsAndAppendsNewOnes() {
         IscsiTarget two = TargetRules.changed(GROUP, change("vm", List.of(DISK)), serials);
         Lun first = Sample.target("vm", 4).luns().get(0);
         Lun second = new Lun(2, "tank", "luns/vm-2", 64L << 20, "serial01");
@@ -93,7 +93,7 @@ class TargetRulesTest {
     }
 
     @Test
-    void whoMayComeStaysAsItIsUnlessItIsNamed() {
+    void keepsAccessRulesUnlessSpecified() {
         Requests.TargetChange who = new Requests.TargetChange(
                 "files",
                 "vm",
@@ -110,7 +110,7 @@ class TargetRulesTest {
     }
 
     @Test
-    void eachTargetHasAChapUserOfItsOwnAndAnotherSecretWantsAnotherName() {
+    void requiresADistinctChapUserPerTargetAndSecret() {
         IscsiTarget guarded = TargetRules.changed(GROUP, chap(Optional.of("vm-1")), serials);
         assertThat(guarded.chapUser()).contains("vm-1");
         GroupDefinition then = TargetRules.with(GROUP, Sample.target("vm", 4), guarded);
@@ -146,7 +146,7 @@ class TargetRulesTest {
     }
 
     @Test
-    void whatWasMadeOfAGroupThatHasChangedSinceIsRefused() {
+    void refusesAChangeBasedOnAnOutdatedDefinition() {
         IscsiTarget made = TargetRules.made(GROUP, wanted("db", Optional.empty(), DISK), serials, List.of());
         GroupDefinition meanwhile = TargetRules.with(GROUP, Sample.target("other", made.id()));
         refused(() -> TargetRules.with(meanwhile, made), "concurrent change", "again");

@@ -51,13 +51,13 @@ class TimetableTest {
             0 0 29 2 *   | UTC           | 2026-05-04T12:00:00Z | 2028-02-29T00:00:00Z
             @daily       | UTC           | 2026-05-04T12:00:00Z | 2026-05-05T00:00:00Z
             """)
-    void aScheduleIsMeantInItsTimeZone(String schedule, String zone, Instant after, Instant next) {
+    void evaluatesAScheduleInItsTimeZone(String schedule, String zone, Instant after, Instant next) {
         assertThat(Timetable.next(schedule, zone, after)).contains(next);
     }
 
     /** On 2026-03-29 there is no 02:30 in Berlin; on 2026-10-25 there are two. */
     @Test
-    void changesOfTheClockNeitherLoseADayNorRunItTwice() {
+    void daylightSavingNeitherSkipsNorRepeatsARun() {
         List<Instant> due = new java.util.ArrayList<>();
         for (String from : List.of("2026-03-28T00:00:00Z", "2026-10-24T00:00:00Z")) {
             Instant at = Instant.parse(from);
@@ -77,7 +77,7 @@ class TimetableTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"noon", "* * * *", "0 25 * * *", "0 3 * * * *", "@never", "0 3 * * mon-blue"})
-    void whatIsNoScheduleIsRefused(String text) {
+    void rejectsInvalidSchedules(String text) {
         assertThatThrownBy(() -> Timetable.next(text, "UTC", NOON))
                 .isInstanceOf(Invalid.class)
                 .hasMessageContaining('"' + text + '"')
@@ -85,7 +85,7 @@ class TimetableTest {
     }
 
     @Test
-    void whatIsDueStartsAndTheRestIsLookedAtWhenItsTimeComes() {
+    void startsDueServicesAndSchedulesTheNextCheck() {
         Timetable.Turn turn = turn(
                 entry("due", "tank", "0 12 * * *", NOON.minusSeconds(100)),
                 entry("soon", "pool", "5 12 * * *", NOON.minusSeconds(100)),
@@ -108,14 +108,14 @@ class TimetableTest {
     }
 
     @Test
-    void whatHasRunIsNotDueAgain() {
+    void completedRunIsNotDueAgain() {
         Timetable.Turn turn = turn(entry("due", "tank", "0 12 * * *", NOON));
         assertThat(turn.start()).isEmpty();
         assertThat(turn.look()).contains(NOON.plus(Duration.ofDays(1)));
     }
 
     @Test
-    void whatWasDueBeforeItWasDefinedOrEnabledIsNotMissed() {
+    void ignoresTimesBeforeCreationOrEnabling() {
         AutoService made = Sample.scrub("s", "tank", "0 * * * *", NOON.minusSeconds(60));
         Entry fresh = new Entry("files", made, Optional.empty(), false, false);
         Entry older = new Entry("files", made, Optional.of(NOON.minus(Duration.ofDays(9))), false, false);
@@ -127,7 +127,7 @@ class TimetableTest {
     }
 
     @Test
-    void twoNeverStartOnOneVolumeNorWhileOneRunsThere() {
+    void runsOneServicePerVolume() {
         Entry first = entry("first", "tank", "59 11 * * *", NOON.minus(Duration.ofHours(2)));
         Entry second = entry("second", "tank", "0 12 * * *", NOON.minus(Duration.ofHours(2)));
         Entry other = entry("other", "pool", "0 12 * * *", NOON.minus(Duration.ofHours(2)));
@@ -139,7 +139,7 @@ class TimetableTest {
 
     /** Three days of an hourly service are one run. */
     @Test
-    void whatWasMissedRunsOnceAndOneAfterTheOther() {
+    void catchesUpMissedRunsOnceAndSequentially() {
         Instant before = NOON.minus(Duration.ofDays(3));
         Entry hourly = old("hourly", "tank", "30 * * * *", before);
         Entry daily = old("daily", "pool", "0 3 * * *", before.minusSeconds(1));
@@ -158,7 +158,7 @@ class TimetableTest {
     }
 
     @Test
-    void whatIsDueInTimeDoesNotWaitForWhatWasMissed() {
+    void punctualRunDoesNotWaitForMissedRuns() {
         Entry missed = old("missed", "tank", "0 3 * * *", NOON.minus(Duration.ofDays(3)));
         Entry due = entry("due", "pool", "0 12 * * *", NOON.minus(Duration.ofHours(2)));
         assertThat(turn(missed, due).start()).isEqualTo(keys("missed", "due"));
@@ -166,7 +166,7 @@ class TimetableTest {
     }
 
     @Test
-    void atMostSoManyRunAtOnce() {
+    void limitsConcurrentRuns() {
         Entry[] all = new Entry[Timetable.AT_ONCE + 2];
         for (int i = 0; i < all.length; i++) {
             all[i] = entry("s" + i, "v" + i, "0 12 * * *", NOON.minus(Duration.ofHours(2)));
@@ -175,7 +175,7 @@ class TimetableTest {
     }
 
     @Test
-    void whatIsDisabledOrSuspendedIsNeverDue() {
+    void skipsDisabledAndSuspendedServices() {
         Entry due = entry("due", "tank", "0 12 * * *", NOON.minus(Duration.ofHours(2)));
         Entry off = new Entry("files", due.service().enabled(false, NOON), due.lastStart(), false, false);
         Entry suspended = new Entry("files", due.service(), due.lastStart(), false, true);

@@ -34,7 +34,7 @@ class GroupClaimsTest {
                 .apply(new GroupEvent.ClaimKnown(2, claim, "", NOW));
     }
 
-    /** The giver of an undo: it served by g-3, which is on its way back. */
+    /** The state of an appliance that is reverting saga g-3 for an undo. */
     private static GroupState handsOver() {
         return knows(A3, "a", "b")
                 .apply(new GroupEvent.Serving(3, "g-3", "boot", NOW))
@@ -50,7 +50,7 @@ class GroupClaimsTest {
     }
 
     @Test
-    void aClaimIsConfirmedByAMajorityOfThisMomentOnly() {
+    void onlyACurrentMajorityConfirmsAClaim() {
         Conclusion confirmed = new Conclusion.Confirmed();
         assertThat(of(knows(A3, "a", "b"), Claim.NONE, beat("b", A3, false), 1)).doesNotContain(confirmed);
         assertThat(of(knows(A3, "a", "b"), Claim.NONE, beat("b", A3, false), 2)).containsExactly(confirmed);
@@ -61,7 +61,7 @@ class GroupClaimsTest {
     }
 
     @Test
-    void anOwnOfferIsNotSaidBackBeforeItsOutcomeIsKnown() {
+    void doesNotAdoptOwnOfferBeforeItsOutcome() {
         Claim offer = new Claim(4, "b", GroupRules.offerId("g-3", "b"));
         // the agent was restarted, and does not remember the permit yet
         assertThat(of(handsOver(), Claim.NONE, beat("b", offer, false), 2)).isEmpty();
@@ -70,7 +70,7 @@ class GroupClaimsTest {
     }
 
     @Test
-    void onlyAClaimThatComesBackSaysThatAPermitWasNotUsed() {
+    void onlyAReturnedClaimProvesAPermitUnused() {
         Claim offer = new Claim(4, "b", GroupRules.offerId("g-3", "b"));
         assertThat(of(handsOver(), offer, beat("b", A3, false), 2)).isEmpty();
         Claim back = new Claim(5, "a", "given back");
@@ -79,7 +79,7 @@ class GroupClaimsTest {
     }
 
     @Test
-    void whatIsTakenBackIsHigherThanWhatTheReceiverMayHaveClaimed() {
+    void reclaimOutranksAnyClaimOfTheReceiver() {
         Claim offer = new Claim(4, "b", GroupRules.offerId("g-3", "b"));
         Claim back = new Claim(5, "a", "given back");
         Claim unheard = GroupRules.takenBack(handsOver(), offer, "a", "id");
@@ -90,20 +90,20 @@ class GroupClaimsTest {
     }
 
     @Test
-    void anOperationRemembersWhomItsClaimGoesBackTo() {
+    void operationRecordsThePreviousOwner() {
         GroupState open = knows(A3, "a", "b").apply(new GroupEvent.OperationOpened(3, "g-3", Optional.of("b"), NOW));
         assertThat(open.returnsTo()).contains("b");
         assertThat(open.apply(new GroupEvent.OperationEnded(4, "g-3", "", NOW)).returnsTo())
                 .isEmpty();
     }
 
-    /** What a holder that has booted concludes from b's heartbeat, with {@code agreed} members of one opinion. */
+    /** What a rebooted owner concludes from b's heartbeat when {@code agreed} voters confirm its claim. */
     private static List<Conclusion> afterBoot(GroupState state, Beat beat, long agreed) {
         return GroupRules.onBeat(state, "a", "next", Claim.NONE, beat, agreed);
     }
 
     @Test
-    void nobodyIsConfirmedWhileAnOperationOrAConflictIsOpenOrWhileItServes() {
+    void doesNotConfirmDuringAnOperationConflictOrService() {
         GroupState idle = knows(A3, "a", "b");
         Conclusion confirmed = new Conclusion.Confirmed();
         assertThat(afterBoot(idle, beat("b", A3, false), 2)).containsExactly(confirmed);
@@ -126,7 +126,7 @@ class GroupClaimsTest {
     }
 
     @Test
-    void whoHasNotLookedAtItsVolumesYetConfirmsNobody() {
+    void peerConfirmsOnlyAfterReadingItsVolumes() {
         GroupState holds = GroupState.EMPTY
                 .apply(new GroupEvent.Defined(1, Sample.group(), NOW))
                 .apply(new GroupEvent.ClaimKnown(2, A3, "", NOW));
@@ -138,7 +138,7 @@ class GroupClaimsTest {
     }
 
     @Test
-    void divergedWritesHoldNothingUpOnlyOnASpareOfALaterOwner() {
+    void ignoresDivergedWritesOnlyOnASpareOfALaterOwner() {
         Beat divergedUnderTheFirstClaim = told(Sample.mirror(Sync.SOLO, Optional.empty()));
         GroupDefinition spare = Sample.members("a", "b", "c").withReplicas(List.of("a", "c"));
         GroupDefinition standby = spare.withReplicas(List.of("a", "b"));
@@ -156,7 +156,7 @@ class GroupClaimsTest {
     }
 
     @Test
-    void ofAPermitOnlyItsReceiverTells() {
+    void onlyTheReceiverReportsTheOutcomeOfAPermit() {
         Claim offer = new Claim(4, "b", "an offer of which the journal knows nothing any more");
         Beat served = beat("c", offer, true);
         assertThat(of(knows(A3, "a", "b", "c"), offer, served, 1)).doesNotContain(new Conclusion.PermitUsed());
@@ -175,7 +175,7 @@ class GroupClaimsTest {
     }
 
     @Test
-    void anOfferIsOfItsSagaAndItsReceiver() {
+    void offerIdDependsOnSagaAndReceiver() {
         String id = GroupRules.offerId("g-3", "b");
         assertThat(GroupRules.offerId("g-3", "b")).isEqualTo(id);
         assertThat(GroupRules.offerId("g-4", "b")).isNotEqualTo(id);
@@ -187,7 +187,7 @@ class GroupClaimsTest {
     }
 
     @Test
-    void whoSharesADiskIsConfirmedByAllOrNobody() {
+    void sharedDiskNeedsConfirmationFromAll() {
         Conclusion confirmed = new Conclusion.Confirmed();
         for (Volume volume : List.of(Sample.volume("tank"), Sample.shared("tank"))) {
             GroupState holds = GroupState.EMPTY
@@ -201,9 +201,9 @@ class GroupClaimsTest {
         }
     }
 
-    /** Whoever is silent may have it mounted. */
+    /** The silent member may have the disk mounted. */
     @Test
-    void aDiskThatAllReachIsNotServedOnABareWordWhileOneIsSilent() {
+    void resumingASharedDiskWithASilentMemberNeedsAReason() {
         GroupDefinition disk = Sample.with(List.of(), List.of(Sample.shared("disk")), List.of());
         assertThat(GroupRules.unguarded(disk, List.of("b", "c"), Set.of("b"), ""))
                 .hasValueSatisfying(reason -> {
@@ -219,7 +219,7 @@ class GroupClaimsTest {
     }
 
     @Test
-    void againstAResumeEachMemberIsQuotedInTheOrderOfNames() {
+    void listsObjectionsToAResumeByMemberName() {
         Claim other = new Claim(3, "b", "other");
         assertThat(GroupRules.againstResume(
                         A3,

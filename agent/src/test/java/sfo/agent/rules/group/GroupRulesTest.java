@@ -19,7 +19,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.Hello;
 
-/** I1 and I7, as far as heartbeats decide. */
+/** Tests the heartbeat rules behind I1 and I7. */
 class GroupRulesTest {
     private static final Claim A1 = claim(1, "a");
     private static final Claim B2 = claim(2, "b");
@@ -27,7 +27,7 @@ class GroupRulesTest {
     private static final Claim A3 = claim(3, "a");
 
     @Test
-    void aHolderHoldsUntilItBootsOrHearsOfAHigherClaim() {
+    void ownerIsActiveUntilRebootOrHigherClaim() {
         GroupState holder = serving(A1);
         assertThat(GroupRules.standing(holder, "a", "boot")).isEqualTo(Standing.HOLDS);
         assertThat(GroupRules.standing(holder, "a", "next boot")).isEqualTo(Standing.UNCONFIRMED);
@@ -36,9 +36,9 @@ class GroupRulesTest {
         assertThat(GroupRules.standing(defined(), "a", "boot")).isEqualTo(Standing.STANDS_BY);
     }
 
-    /** Else nobody could take it over from one that booted, or fails to serve, and then dies. */
+    /** Otherwise no failover would be possible from an owner that dies while it is not serving. */
     @Test
-    void aConfigBackupHoldsAGroupAsLongAsTheClaimNamesItsAppliance() {
+    void backsUpAGroupWhileOwningItsClaim() {
         GroupState named = knows(defined(), A1);
         assertThat(GroupRules.standing(named, "a", "boot")).isEqualTo(Standing.UNCONFIRMED);
         assertThat(GroupRules.held(named, "a")).contains(Sample.group());
@@ -57,7 +57,7 @@ class GroupRulesTest {
     }
 
     @Test
-    void aClaimHoldsAGroupThatWasMadeUnderItAndNoneThatWasMadeLater() {
+    void claimDoesNotCoverARecreatedGroup() {
         GroupState third =
                 GroupState.EMPTY.apply(new GroupEvent.Defined(1, Sample.group().under(3), NOON));
         assertThat(GroupRules.standing(knows(third, A3), "a", "boot")).isEqualTo(Standing.UNCONFIRMED);
@@ -67,7 +67,7 @@ class GroupRulesTest {
     }
 
     @Test
-    void anOperatorIsRefusedWhoWouldServeWhatAnotherHolds() {
+    void refusesToResumeAGroupOwnedElsewhere() {
         Hello.GroupClaim same = new Hello.GroupClaim("files", 3, A1, false);
         assertThat(GroupRules.againstResume(A1, Map.of("b", same))).isEmpty();
         assertThat(GroupRules.againstResume(A1, Map.of())).isEmpty();
@@ -85,7 +85,7 @@ class GroupRulesTest {
     }
 
     @Test
-    void aMirrorThatAnOperatorEndedStaysSoUntilItIsWantedOrTheGroupIsReleased() {
+    void mirrorStaysDisabledUntilEnabledOrReleased() {
         GroupState without = serving(A1).apply(new GroupEvent.MirrorWanted(4, "tank", false, NOON));
         assertThat(without.unmirrored()).containsExactly("tank");
         assertThat(without.apply(new GroupEvent.MirrorWanted(5, "tank", true, NOON))
@@ -96,7 +96,7 @@ class GroupRulesTest {
     }
 
     @Test
-    void oneThatIsJustClaimingIsNotToBeConfirmed() {
+    void doesNotConfirmAnApplianceThatIsStillClaiming() {
         GroupState claiming =
                 knows(defined(), A1).apply(new GroupEvent.OperationOpened(3, "files-1", Optional.empty(), NOON));
         assertThat(GroupRules.standing(claiming, "a", "boot")).isEqualTo(Standing.STANDS_BY);
@@ -104,7 +104,7 @@ class GroupRulesTest {
     }
 
     @Test
-    void aHigherClaimOfAnotherIsAdoptedAndWhatIsServedIsReleased() {
+    void adoptsAHigherClaimAndReleasesTheGroup() {
         assertThat(conclude(serving(A1), Sample.serving("b", B2)))
                 .containsExactly(new Conclusion.Adopt(B2), new Conclusion.Release(B2));
         assertThat(conclude(knows(defined(), A1), Sample.serving("b", B2))).containsExactly(new Conclusion.Adopt(B2));
@@ -129,7 +129,7 @@ class GroupRulesTest {
     }
 
     @Test
-    void afterABootAHolderServesAgainWhenTheOtherOneConfirms() {
+    void rebootedOwnerResumesWhenThePeerConfirms() {
         assertThat(afterBoot(A1, Sample.standingBy("b", A1))).containsExactly(new Conclusion.Confirmed());
         assertThat(afterBoot(A1, Sample.standingBy("b", A3)))
                 .as("it knows of a newer claim of ours: that is confirmed")
@@ -163,7 +163,7 @@ class GroupRulesTest {
     }
 
     @Test
-    void oneOfThreeConfirmsNobody() {
+    void oneVoteOfThreeDoesNotConfirm() {
         GroupState three = GroupState.EMPTY
                 .apply(new GroupEvent.Defined(1, Sample.members("a", "b", "c"), NOON))
                 .apply(new GroupEvent.ClaimKnown(2, A1, "", NOON));
@@ -172,7 +172,7 @@ class GroupRulesTest {
     }
 
     @Test
-    void aPermitWasUsedOrNotByTheWordOfTheOneThatGotIt() {
+    void takesThePermitOutcomeFromTheReceiver() {
         GroupState giver = knows(defined(), B2).apply(new GroupEvent.OperationReopened(3, "files-2", "undo", NOON));
         assertThat(asked(giver, A3, Sample.serving("a", A3))).contains(new Conclusion.PermitUsed());
         assertThat(asked(giver, A3, Sample.standingBy("a", A3)))
@@ -234,13 +234,13 @@ class GroupRulesTest {
     }
 
     @Test
-    void theLastSignOfLifeIsRemembered() {
+    void storesTheLastResponse() {
         GroupState state = defined().apply(new GroupEvent.FellSilent(2, "b", NOON));
         assertThat(state.lastSigns()).containsEntry("b", NOON);
     }
 
     @Test
-    void aDeathIsRememberedUntilALookFindsLife() {
+    void keepsADeathUntilAProbeFindsThePeerAlive() {
         GroupState dead = defined().apply(new GroupEvent.LookedAt(2, "b", true, NOON));
         assertThat(dead.deaths()).containsEntry("b", NOON);
         assertThat(dead.apply(new GroupEvent.LookedAt(3, "b", false, NOON)).deaths())

@@ -13,7 +13,7 @@ import sfo.agent.rules.Sample;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.Claim;
 
-/** What one appliance remembers of a group, event by event: what each changes, and that it changes nothing else. */
+/** Checks that each event changes its own part of the group's state and nothing else. */
 class GroupStateTest {
     private static final GroupState SERVES = then(
             GroupState.EMPTY,
@@ -39,7 +39,7 @@ class GroupStateTest {
     }
 
     @Test
-    void allOfThemAreRemembered() {
+    void appliesEveryEvent() {
         assertThat(SERVES.ordinal()).isEqualTo(11);
         assertThat(SERVES.definition()).contains(Sample.group());
         assertThat(SERVES.version()).isEqualTo(3);
@@ -72,7 +72,7 @@ class GroupStateTest {
     }
 
     @Test
-    void whatIsReleasedIsServedNoMoreAndItsMirrorsAreWantedAgain() {
+    void releaseEndsServiceAndReenablesMirrors() {
         GroupState next = then(SERVES, n -> new GroupEvent.Released(n, "", NOON));
         assertThat(next.servingSaga()).isEmpty();
         assertThat(next.servingBoot()).isEmpty();
@@ -82,7 +82,7 @@ class GroupStateTest {
     }
 
     @Test
-    void anOperationThatEndsOrTurnsBackReturnsNothingToAnybody() {
+    void endingOrReopeningAnOperationClearsThePreviousOwner() {
         GroupState ended = then(SERVES, n -> new GroupEvent.OperationEnded(n, "files-2", "DONE", NOON));
         assertThat(ended.openOperation()).isEmpty();
         assertThat(ended.returnsTo()).isEmpty();
@@ -94,14 +94,14 @@ class GroupStateTest {
     }
 
     @Test
-    void whoCaughtUpVotesAndSinceWhenItHadForgottenStaysKnown() {
+    void catchingUpEndsAbstentionButKeepsItsStartTime() {
         GroupState votes = then(SERVES, n -> new GroupEvent.CaughtUp(n, "", NOON));
         assertThat(votes.abstains()).isFalse();
         assertThat(votes.abstained()).contains(NOON);
     }
 
     @Test
-    void aGapInTheJournalIsAmnesiaSinceWheneverThatBegan() {
+    void journalGapCausesAbstention() {
         GroupState gap = GroupState.EMPTY.apply(new GroupEvent.Defined(2, Sample.group(), NOON));
         assertThat(gap.abstains()).isTrue();
         assertThat(gap.abstained()).contains(Instant.EPOCH);
@@ -116,7 +116,7 @@ class GroupStateTest {
     }
 
     @Test
-    void whatIsKnownOfOneApplianceSaysNothingOfAnother() {
+    void tracksEachApplianceSeparately() {
         GroupState two = then(
                 SERVES,
                 n -> new GroupEvent.FellSilent(n, "c", NOON.plusSeconds(1)),
@@ -128,7 +128,7 @@ class GroupStateTest {
     }
 
     @Test
-    void ofSeveralVolumesEachMayBeWantedOrNot() {
+    void enablesMirrorsPerVolume() {
         GroupState two = then(SERVES, n -> new GroupEvent.MirrorWanted(n, "pool", false, NOON));
         assertThat(two.unmirrored()).containsExactlyInAnyOrder("pool", "tank");
         assertThat(then(two, n -> new GroupEvent.MirrorWanted(n, "tank", true, NOON))

@@ -35,12 +35,12 @@ class LeaseRulesTest {
     }
 
     @Test
-    void aPairIsConfirmedByTheOtherOneFromWhenWhatItHeardWasSent() {
+    void leaseOfAPairCountsFromTheAcknowledgedHeartbeat() {
         assertThat(confirmed(2, beat("b", A1, "run:700", false))).contains(700L);
     }
 
     @Test
-    void anotherClaimAnotherRunAnAmnesiacAndAStrangerConfirmNothing() {
+    void ignoresOtherClaimsEarlierRunsAbstainersAndNonVoters() {
         assertThat(confirmed(2, beat("b", B2, "run:700", false))).isEmpty();
         assertThat(confirmed(2, beat("b", A1, "earlier:700", false))).isEmpty();
         assertThat(confirmed(2, beat("b", A1, "run:700", true))).isEmpty();
@@ -51,7 +51,7 @@ class LeaseRulesTest {
     }
 
     @Test
-    void ofFiveTwoOthersMakeAMajorityAndTheOlderWordCounts() {
+    void leaseOfFiveCountsFromTheOlderOfTwoConfirmations() {
         Beat b = beat("b", A1, "run:900", false);
         Beat c = beat("c", A1, "run:500", false);
         Beat d = beat("d", A1, "run:100", false);
@@ -61,7 +61,7 @@ class LeaseRulesTest {
     }
 
     @Test
-    void aVoterWaitsLongerThanTheHolderPassesThoughClocksDrift() {
+    void voterWaitsLongerThanTheLeaseDespiteClockDrift() {
         for (int seconds : new int[] {4, 30, 120}) {
             Lease lease = new Lease(seconds);
             assertThat(LeaseRules.waits(lease))

@@ -36,7 +36,7 @@ class ViewsTest {
     private static final SagaState RUNNING = checkpointed(opened(Kind.FAILOVER, step("one")));
 
     @Test
-    void doneIs0RolledBackIs4AndOpenItemsAre5() {
+    void mapsSagaOutcomesToExitCodes() {
         Answer done = SagaViews.answer(ended(RUNNING, Outcome.DONE), false, 812);
         assertThat(done.exit()).isEqualTo(ExitCode.DONE);
         assertThat(done.text()).isEqualTo("b serves group files after 812 ms");
@@ -104,7 +104,7 @@ class ViewsTest {
     }
 
     @Test
-    void aGroupIsNormalOnlyOnItsHomeWithEverythingWell() {
+    void groupIsNormalOnlyWhenHealthyOnItsHome() {
         GroupState home = serving(claim(1, "a"));
         List<MirrorState> well = List.of(Sample.mirror(MirrorState.Sync.REPLICATING, Optional.empty()));
         assertThat(shown(home, Standing.HOLDS, well, List.of("b"))).isEqualTo(Views.GroupState.NORMAL);
@@ -137,7 +137,7 @@ class ViewsTest {
     }
 
     @Test
-    void aGroupOnItsWayBackIsNotShownAsServed() {
+    void groupIsNotShownAsServedDuringAnUndo() {
         GroupState reopened =
                 serving(claim(2, "b")).apply(new GroupEvent.OperationReopened(4, "files-1", "undo", NOON));
         Views.GroupView view = GroupViews.view(
@@ -163,7 +163,7 @@ class ViewsTest {
     }
 
     @Test
-    void aSagaIsShownWithWhoWantedItAndHowItEnded() {
+    void showsTheOperatorAndOutcomeOfASaga() {
         SagaEvent.Opened opened = RUNNING.opened().orElseThrow();
         SagaState stuck = RUNNING.apply(new SagaEvent.TurnedBack(3, "no", NOON))
                 .apply(new SagaEvent.Ended(4, Outcome.NEEDS_ATTENTION, List.of("mount /x: busy"), NOON.plusSeconds(7)));
@@ -220,7 +220,7 @@ class ViewsTest {
     }
 
     @Test
-    void aGroupIsShownWithAllThatIsKnownOfIt() {
+    void viewIncludesAllKnownGroupState() {
         GroupState home = serving(claim(1, "a"));
         List<MirrorState> solo = List.of(Sample.mirror(MirrorState.Sync.SOLO, Optional.of(NOON)));
         Views.GroupView view = GroupViews.view(
@@ -244,7 +244,7 @@ class ViewsTest {
     }
 
     @Test
-    void whatCouldTravelWithAGroupIsSaidAndIsNoFaultOfIt() {
+    void discoveryFindingsDoNotDegradeAGroup() {
         List<MirrorState> well = List.of(Sample.mirror(MirrorState.Sync.REPLICATING, Optional.of(NOON)));
         Reason more = new Reason("LEFT-BEHIND", Reason.Weight.WARNS, "web-3 matches web-*", "");
         GroupViews.Known home = new GroupViews.Known(

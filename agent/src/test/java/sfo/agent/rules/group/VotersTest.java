@@ -25,7 +25,7 @@ import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Resource;
 
-/** Members and witnesses together are those who vote; while that changes, the former and the new ones each. */
+/** Members and witnesses are the voters. During a change, both the old and the new voters need a majority. */
 @Timeout(20)
 class VotersTest {
     private static final Claim A1 = Sample.claim(1, "a");
@@ -38,7 +38,7 @@ class VotersTest {
                 lease == 0 ? Optional.empty() : Optional.of(new Lease(lease)));
     }
 
-    /** a and b, with these witnesses, on their way to others if there is an arrow. */
+    /** Members a and b with these witnesses. An arrow introduces the witnesses of a pending change. */
     private static GroupDefinition pair(String witnesses) {
         String[] both = witnesses.split("> ?", -1);
         GroupDefinition first = Sample.group().on(terms(both[0].strip(), 0));
@@ -64,7 +64,7 @@ class VotersTest {
                 "'v > w'   | b v w   | true  | true",
                 "'v > w'   | a b     | true  | true"
             })
-    void whatIsAMajorityAndWhatMakesAClaimValid(String witnesses, String those, boolean majority, boolean claim) {
+    void computesMajoritiesAndRequiredVotes(String witnesses, String those, boolean majority, boolean claim) {
         Set<String> all = Set.of(those.split(" ", -1));
         assertThat(GroupRules.isMajority(pair(witnesses), all)).isEqualTo(majority);
         assertThat(GroupRules.suffice(pair(witnesses), all)).isEqualTo(claim);
@@ -90,7 +90,7 @@ class VotersTest {
     }
 
     @Test
-    void whileTheVotersChangeTheOlderWordOfBothMajoritiesCounts() {
+    void voterChangeUsesTheOlderConfirmationOfBothMajorities() {
         assertThat(confirmed(pair("> w"), hears("w", 900))).isEmpty();
         assertThat(confirmed(pair("> w"), hears("b", 700), hears("w", 900))).hasValue(700);
         assertThat(confirmed(pair("v > w"), hears("v", 700))).isEmpty();
@@ -98,7 +98,7 @@ class VotersTest {
     }
 
     @Test
-    void whileALeaseChangesTheShorterOneIsPassedAndTheLongerOneWaitedFor() {
+    void leaseChangeUsesTheShorterLeaseAndWaitsForTheLonger() {
         GroupDefinition changes = Sample.group().on(terms("", 20)).towards(terms("", 5));
         assertThat(LeaseRules.shortest(changes)).contains(new Lease(5));
         assertThat(LeaseRules.longest(changes)).contains(new Lease(20));
@@ -119,7 +119,7 @@ class VotersTest {
     }
 
     @Test
-    void witnessesComeAndGoAndMembersAreNone() {
+    void addsAndRemovesWitnessesButRejectsMembers() {
         GroupDefinition one = DefinitionRules.withTerms(pair("v"), change(List.of("w"), List.of()));
         assertThat(one.terms()).isEqualTo(terms("v w", 0));
         assertThat(one.agreed()).containsExactly(terms("v", 0), terms("v w", 0));
@@ -147,7 +147,7 @@ class VotersTest {
     }
 
     @Test
-    void aNewWitnessAnswersAndAllWhoVoteKnowOneAnother() {
+    void newWitnessMustRespondAndVotersMustKnowEachOther() {
         Views.SurveyView a = survey("a", false, "b", "w");
         Views.SurveyView b = survey("b", false, "a");
         Views.SurveyView w = survey("w", true, "a", "b");

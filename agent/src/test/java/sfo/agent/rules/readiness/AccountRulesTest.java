@@ -30,7 +30,7 @@ class AccountRulesTest {
     }
 
     @Test
-    void whatIsMissingOrSomebodyElseHereIsNamedWithItsMend() {
+    void reportsMissingAndMismatchedAccountsWithRemedies() {
         Map<String, Long> there = Map.of("user bob", 1001L, "group staff", 50L, "group ci", 900L, "user Jane Doe", 7L);
         String text = AccountRules.text(there);
         assertThat(AccountRules.compare(GROUP, "a", text, "b", there)).isEmpty();
@@ -47,7 +47,7 @@ class AccountRulesTest {
     }
 
     @Test
-    void withoutABackupOfThemOnlyWhatIsMissingIsKnown() {
+    void reportsOnlyMissingAccountsWithoutABackup() {
         assertThat(AccountRules.compare(GROUP, "a", "", "b", Map.of("user bob", 1L, "group ci", 2L, "group staff", 3L)))
                 .extracting(Reason::mend)
                 .containsExactly("on b, run: useradd \"Jane Doe\"");

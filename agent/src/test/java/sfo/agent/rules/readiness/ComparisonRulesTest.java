@@ -10,20 +10,20 @@ import sfo.agent.rules.readiness.ComparisonRules.Look;
 import sfo.agent.rules.readiness.ComparisonRules.Verdict;
 import sfo.protocol.model.Volume;
 
-/** A write that is on its way is no damage; what stays different is. */
+/** A write in flight is not damage, but a lasting difference is. */
 class ComparisonRulesTest {
     private static Verdict verdict(Look... looks) {
         return ComparisonRules.verdict(Volume.Mode.SYNCHRONOUS, List.of(looks));
     }
 
     @Test
-    void whatIsEqualOnceIsEqual() {
+    void oneMatchingReadingProvesEquality() {
         assertThat(verdict(new Look(1, 1))).isEqualTo(Verdict.EQUAL);
         assertThat(verdict(new Look(1, 2), new Look(1, 2), new Look(2, 2))).isEqualTo(Verdict.EQUAL);
     }
 
     @Test
-    void whatStaysDifferentThoughNobodyWritesIsDifferent() {
+    void stableMismatchIsADifference() {
         assertThat(verdict(new Look(1, 2))).isEqualTo(Verdict.LOOK_AGAIN);
         assertThat(verdict(new Look(1, 2), new Look(1, 2))).isEqualTo(Verdict.LOOK_AGAIN);
         assertThat(verdict(new Look(1, 2), new Look(1, 2), new Look(1, 2))).isEqualTo(Verdict.DIFFERENT);
@@ -43,7 +43,7 @@ class ComparisonRulesTest {
     }
 
     @Test
-    void whatIsWrittenToAllTheTimeIsLeft() {
+    void skipsAPieceThatKeepsChanging() {
         List<Look> looks = new ArrayList<>();
         for (int i = 0; i < ComparisonRules.LAST; i++) {
             if (i > 0) {
@@ -56,7 +56,7 @@ class ComparisonRulesTest {
     }
 
     @Test
-    void damageIsNamedByItsPlacesAndWhatMendsIt() {
+    void damageReportHasOffsetsAndRemedy() {
         assertThat(ComparisonRules.damage("tank", "a", "b", List.of(0L, 1048576L)))
                 .contains("a and b: 2 blocks", "byte 0, 1048576;", "sfo cdp resync tank");
         List<Long> many = LongStream.range(0, ComparisonRules.ENOUGH).boxed().toList();

@@ -29,13 +29,13 @@ import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 
-/** What is refused, and on what evidence: dossier, readiness, undo. */
+/** Tests the refusals that follow from liveness reports, replica states and undo checks. */
 class ReadinessTest {
     private static final Optional<String> ETH0 = Optional.of("eth0");
     private static final Probe WITNESS = new Probe("witness 10.77.0.254", ETH0, true, Heard.ANSWER, "answers");
 
     @Test
-    void whatIsSentSomeTimeAfterTheLastWordIsASignOfLife() {
+    void trafficWellAfterTheLastMessageShowsLife() {
         Optional<Duration> now = Optional.of(Duration.ofMillis(300));
         assertThat(LivenessRules.speaksOn(now, Optional.of(Duration.ofSeconds(9))))
                 .isTrue();
@@ -51,7 +51,7 @@ class ReadinessTest {
     }
 
     @Test
-    void oneThatOthersHearOnLives() {
+    void relayedResponseShowsLife() {
         assertThat(told(List.of(), 10, 9)).containsExactly("ALIVE");
         assertThat(told(List.of(), 9, 9)).as("it may have died then").containsExactly("PROVES_NOTHING");
         assertThat(told(List.of(), 8, 1)).as("it may have died since").containsExactly("PROVES_NOTHING");
@@ -61,7 +61,7 @@ class ReadinessTest {
                 .isEmpty();
     }
 
-    /** In seconds, when it lived by what others tell, and when its last word came here; now it is 13. */
+    /** The findings at second 13, given the seconds of the last relayed and the last direct response. */
     private static List<String> told(List<EvidenceView> evidence, long told, long word) {
         return LivenessRules.withTold(evidence, sign(told), sign(word), 13_000_000_000L).stream()
                 .map(EvidenceView::finding)
@@ -73,7 +73,7 @@ class ReadinessTest {
     }
 
     @Test
-    void oneSignOfLifeRefusesWhateverElseIsSilent() {
+    void oneResponseOutweighsAllSilence() {
         DossierView dossier = LivenessRules.judge(
                 "a", List.of(), List.of(silent(ETH0, true), answer(), silent(ETH0, true)), List.of(WITNESS));
         assertThat(dossier.verdict()).isEqualTo("ALIVE");
@@ -85,12 +85,12 @@ class ReadinessTest {
     }
 
     @Test
-    void silenceCountsOnAWireThatHasJustReachedAWitness() {
+    void silenceCountsOnANicThatReachesAPingTarget() {
         assertThat(verdict(silent(ETH0, true), WITNESS)).isEqualTo("DEAD");
     }
 
     @Test
-    void silenceProvesNothingWithoutCarrierWitnessOrRoute() {
+    void silenceProvesNothingWithoutCarrierPingTargetOrRoute() {
         assertThat(verdict(silent(ETH0, false), WITNESS)).isEqualTo("UNKNOWN");
         assertThat(verdict(silent(ETH0, true))).isEqualTo("UNKNOWN");
         assertThat(verdict(silent(Optional.empty(), true), WITNESS)).isEqualTo("UNKNOWN");
@@ -111,7 +111,7 @@ class ReadinessTest {
     }
 
     @Test
-    void eachDoubtAboutDeathHasItsCodeAndOnlyThoseYieldToAnOverride() {
+    void overrideDismissesOnlyLivenessReasons() {
         DossierView alive = LivenessRules.judge(
                 "a",
                 List.of(),
@@ -132,7 +132,7 @@ class ReadinessTest {
     }
 
     @Test
-    void silenceDoesNotProveThatNobodyWritesToADiskThatBothReachAndThatTakesIt() {
+    void silenceIsNotEnoughForAnUnguardedSharedDisk() {
         GroupDefinition group =
                 Sample.with(List.of(), List.of(Sample.volume("tank"), Sample.shared("disk")), List.of());
         Probe silent = silent(ETH0, true);
@@ -158,7 +158,7 @@ class ReadinessTest {
     }
 
     @Test
-    void aDiskThatBothReachIsNeverBehindAndMayBeMissing() {
+    void sharedDiskCanBeMissingButNeverBehind() {
         GroupDefinition group = Sample.with(List.of(), List.of(Sample.shared("tank")), List.of());
         for (Sync sync : Sync.values()) {
             List<Reason> reasons = ReadinessRules.assess(new ReadinessRules.Input(
@@ -181,7 +181,7 @@ class ReadinessTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void whatIsReplicatedBySnapshotsIsOlderThanWhatWasLostUnlessItWasHandedOver(boolean zfs) {
+    void snapshotReplicaIsLossyExceptAfterAHandover(boolean zfs) {
         Volume tank = zfs ? Sample.dataset("tank") : Sample.subvolume("tank");
         GroupDefinition group = Sample.with(List.of(), List.of(tank), List.of());
         for (Sync sync : List.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN)) {
@@ -213,7 +213,7 @@ class ReadinessTest {
     }
 
     @Test
-    void neitherOverrideNorAcceptedLossSetsAsideWhatCannotWork() {
+    void noFlagDismissesAHardBlocker() {
         List<Reason> broken = ReadinessRules.assess(new ReadinessRules.Input(
                 Sample.group(),
                 "b",
@@ -235,9 +235,9 @@ class ReadinessTest {
         assertThat(broken.get(2).text()).contains("eth0", "eth7");
     }
 
-    /** As when one link breaks long before the primary dies, and nobody ends the other one. */
+    /** One link breaks long before the primary dies, while the other keeps replicating. */
     @Test
-    void replicasOfOneGroupThatAreNotOfOneInstantAreCalledThat() {
+    void reportsReplicasThatStoppedAtDifferentTimes() {
         Instant late = NOON.plus(Timings.CONSISTENCY_WINDOW);
         assertThat(codes(apart(Sync.LOST, late))).as("ended together").containsExactly("MIRROR-BEHIND");
         late = late.plusMillis(1);
@@ -277,7 +277,7 @@ class ReadinessTest {
     private static final Instant LATEST = NOON.plus(Timings.PROOF_WINDOW);
 
     @Test
-    void aReplicaIsBehindIfItsPrimarySaidThatItWentOnAloneHoweverSoonItDied() {
+    void replicaIsBehindIfItsPrimaryReportedStandalone() {
         MirrorState alone = mirror(Sync.SOLO, Optional.of(NOON));
         for (MirrorState replica : List.of(LOST_AT_NOON, mirror(Sync.REPLICATING, Optional.empty()))) {
             assertThat(assess(replica, Optional.of(NOON), Optional.of(NOON), List.of(alone)))
@@ -288,7 +288,7 @@ class ReadinessTest {
     }
 
     @Test
-    void aReplicaWhosePrimaryWasDeadBeforeItCouldGoOnAloneIsInSync() {
+    void replicaIsCurrentIfItsPrimaryDiedBeforeGoingStandalone() {
         assertThat(assess(LOST_AT_NOON, Optional.of(NOON.minusSeconds(1)), Optional.of(NOON), List.of()))
                 .isEmpty();
         assertThat(assess(LOST_AT_NOON, Optional.of(LATEST), Optional.of(LATEST), List.of()))
@@ -299,7 +299,7 @@ class ReadinessTest {
     }
 
     @Test
-    void aReplicaWhosePrimaryMayHaveLivedOnMayBeBehindAndTheOperatorHasToAcceptIt() {
+    void requiresAcceptedLossIfThePrimaryMayHaveOutlivedTheLink() {
         Instant late = LATEST.plus(Duration.ofMillis(1));
         for (List<Reason> reasons : List.of(
                 assess(LOST_AT_NOON, Optional.of(NOON), Optional.empty(), List.of()),
@@ -326,7 +326,7 @@ class ReadinessTest {
     @EnumSource(
             value = Sync.class,
             names = {"INCONSISTENT", "SYNCING", "FAILED", "NEW"})
-    void aReplicaThatIsNotWholeIsNeverPromoted(Sync sync) {
+    void neverPromotesAnIncompleteReplica(Sync sync) {
         List<Reason> reasons = assess(mirror(sync, Optional.of(NOON)), Optional.of(NOON));
         assertThat(reasons).extracting(Reason::code).containsExactly("MIRROR-UNFIT");
         assertThat(reasons.get(0).text()).contains(sync.name(), "the daemon said no");
@@ -337,12 +337,12 @@ class ReadinessTest {
     @EnumSource(
             value = Sync.class,
             names = {"REPLICATING", "CLEAN"})
-    void aReplicaThatHasEverythingIsReady(Sync sync) {
+    void currentReplicaIsReady(Sync sync) {
         assertThat(assess(mirror(sync, Optional.of(NOON)), Optional.of(NOON))).isEmpty();
     }
 
     @Test
-    void aDeathThatIsSeenAfterABootIsNotThatOfWhenALinkBrokeBeforeIt() {
+    void deathSeenAfterRebootDoesNotExplainAnEarlierLinkLoss() {
         for (Sync sync : Sync.values()) {
             MirrorState earlier = new MirrorState(
                     "files", "tank", MirrorState.Role.IDLE, claim(1, "a"), sync, Optional.of(NOON), true, 0, "", "");
@@ -363,7 +363,7 @@ class ReadinessTest {
     }
 
     @Test
-    void aReplicaThatWasTakenDownInOrderIsFitIfNobodyCanHaveServedSince() {
+    void cleanlyStoppedReplicaIsCurrentIfNothingWasServedSince() {
         MirrorState clean = mirror(Sync.CLEAN, Optional.of(NOON));
         assertThat(assess(clean, Optional.of(NOON))).isEmpty();
         Optional<Instant> later = Optional.of(NOON.plusSeconds(60));
@@ -384,7 +384,7 @@ class ReadinessTest {
     }
 
     @Test
-    void writesThatOnlyTheHomeHasAreNotGivenUpWithoutBeingAsked() {
+    void discardingWritesOfTheHomeNeedsConsent() {
         List<Reason> reasons = UndoRules.mayReturn(
                 "a",
                 Optional.of(with(mirror(Sync.SOLO, Optional.of(NOON)), mirror(Sync.FAILED, Optional.empty()))),
@@ -394,7 +394,7 @@ class ReadinessTest {
     }
 
     @Test
-    void whatIsNotMirroredOnBothSidesIsStillToBeSent() {
+    void undoWaitsUntilBothSidesReportReplication() {
         MirrorState mine = new MirrorState(
                 "files",
                 "tank",
@@ -425,7 +425,7 @@ class ReadinessTest {
     }
 
     @Test
-    void aHolderSaysWhoIsSilentAndWhatIsNotMirrored() {
+    void activeApplianceReportsSilentMembersAndUnmirroredVolumes() {
         assertThat(codes(UndoRules.holderReadiness(
                         Sample.group(),
                         "a",

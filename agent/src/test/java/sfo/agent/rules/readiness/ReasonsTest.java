@@ -28,7 +28,7 @@ import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Plan;
 
-/** An error says what failed, where, on what evidence, and the next command to type: each reason in full. */
+/** Checks that each reason names the failure, its evidence and the next command. */
 class ReasonsTest {
     private static final GroupDefinition GROUP = Sample.group();
     private static final Optional<Instant> AT_NOON = Optional.of(NOON);
@@ -150,7 +150,7 @@ class ReasonsTest {
     }
 
     @Test
-    void whatIsSaidOfAnotherVolumeSaysNothingOfThisOne() {
+    void ignoresTheStateOfAnotherVolume() {
         MirrorState other =
                 new MirrorState("files", "pool", Role.PRIMARY, claim(1, "a"), Sync.SOLO, AT_NOON, 0, "", "");
         for (MirrorState said : List.of(other, mirror(Sync.REPLICATING, AT_NOON))) {
@@ -171,7 +171,7 @@ class ReasonsTest {
     }
 
     @Test
-    void aClockIsSetBackByMoreThanTheTimeThatAPrimaryMayStall() {
+    void detectsAClockSetBackBeyondTheStallLimit() {
         List<MirrorState> lost = List.of(mirror(Sync.LOST, AT_NOON));
         assertThat(isTrustworthy(NOON.minus(Timings.PROOF_WINDOW), lost)).isTrue();
         assertThat(isTrustworthy(NOON.minus(Timings.PROOF_WINDOW).minusMillis(1), lost))
@@ -235,7 +235,7 @@ class ReasonsTest {
     }
 
     @Test
-    void aFenceDeviceThatCouldNotBeUsed() {
+    void explainsAnUnusableFenceDevice() {
         assertThat(FenceRules.readiness("a", "fence_apc", Optional.of(false), "Status: ON", true))
                 .isEmpty();
         assertThat(FenceRules.readiness("a", "fence_apc", Optional.of(false), "Status: ON", false))
@@ -250,7 +250,7 @@ class ReasonsTest {
     }
 
     @Test
-    void doubtsAboutADeath() {
+    void explainsAnUnprovedDeath() {
         EvidenceView silent = new EvidenceView("icmp 10.77.0.11", "SILENT", "no reply");
         EvidenceView hello = new EvidenceView("hello 10.77.0.11:7801", "ALIVE", "answers");
         EvidenceView address = new EvidenceView("failover address 10.77.0.100", "ALIVE", "answers");
@@ -317,7 +317,7 @@ class ReasonsTest {
     }
 
     @Test
-    void whatIsStillToBeMirroredBack() {
+    void describesThePendingResync() {
         MirrorState mine = state(Role.PRIMARY, Sync.REPLICATING, 0);
         assertThat(UndoRules.notYetMirrored(
                         List.of(mine), Optional.of(said(false, true, state(Role.SECONDARY, Sync.REPLICATING, 0)))))
@@ -343,7 +343,7 @@ class ReasonsTest {
     }
 
     @Test
-    void whatAHolderCanTell() {
+    void explainsReadinessOnTheActiveAppliance() {
         assertThat(UndoRules.holderReadiness(
                         Sample.members("a", "b", "c"),
                         "a",
@@ -362,9 +362,8 @@ class ReasonsTest {
                                 "sfo cdp show files/tank"));
     }
 
-    /** The table of what an operator can set aside, and by what. */
     @Test
-    void whatAnOverrideOrAnAcceptedLossSetsAside() {
+    void overrideAndAcceptedLossDismissOnlyTheirOwnReasons() {
         for (String code :
                 List.of("PEER-ALIVE", "ADDRESS-ANSWERS", "DEATH-UNPROVED", "LEASE-UNKNOWN", "DISK-UNGUARDED")) {
             Reason doubt = new Reason(code, Weight.BLOCKS, "", "");
@@ -392,7 +391,7 @@ class ReasonsTest {
     }
 
     @Test
-    void anUndosPlanIsTheSamePlanLastStepFirst() {
+    void undoPlanReversesTheSteps() {
         Plan plan = new Plan("files", "b", "a", List.of(SagaRulesTest.step("one"), SagaRulesTest.step("two", "one")));
         assertThat(UndoRules.reversed(plan))
                 .isEqualTo(new Plan(

@@ -239,7 +239,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void aPermitIsStoredBeforeItIsToldAndItsOutcomeEndsTheUndo() {
+    void storesAPermitBeforeSendingItAndEndsTheUndoWithItsOutcome() {
         SagaState released = released();
         List<Target> targets = List.of(new Target("tank", "10.78.0.12", 10_809, "x"));
         SagaDecision stored = on(released, new SagaInput.StorePermit(claim(3, "a"), targets, 15_000));
@@ -434,7 +434,7 @@ class SagaInputsTest {
         assertThat(back.goesBackTo(open)).isEqualTo(Facts.NOTHING);
     }
 
-    /** A volume that a client may have written to is no longer what it was before its promotion. */
+    /** A volume that clients may have written to cannot return to its state before the promotion. */
     @Test
     void marksVolumesAsServedIfAnInterfaceMayHaveOpened() {
         Resource fo0 = new Resource.OpenInterface("files", Sample.slot("fo0", "10.77.0.100/24"), "b", List.of());
@@ -530,7 +530,7 @@ class SagaInputsTest {
     // --- state from events
 
     @Test
-    void marksAreNamedForPeople() {
+    void stepMarksHaveReadableNames() {
         assertThat(List.of(Mark.values()))
                 .extracting(Mark::word)
                 .containsExactly("waiting", "running", "done", "failed", "undoing", "undone");

@@ -20,7 +20,7 @@ class PeerReplyTest {
     private final AtomicInteger checks = new AtomicInteger();
 
     @Test
-    void aPromptReplyNeedsNoSignOfLife() throws Exception {
+    void promptReplyNeedsNoLivenessCheck() throws Exception {
         reply.complete("survey");
 
         assertThat(await(() -> checks.incrementAndGet() < 0, ENDLESS)).contains("survey");
