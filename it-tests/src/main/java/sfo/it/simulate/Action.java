@@ -9,16 +9,16 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * One thing that somebody does to the world, or that befalls it.
+ * One fault, repair or operator command in a schedule.
  *
- * @param at milliseconds after the group was made
- * @param node by number
- * @param other by number, where two are concerned
- * @param number how much of it
- * @param group of several, where it is about one
+ * @param at milliseconds after the group was created
+ * @param node the index of the affected appliance
+ * @param other the index of the second appliance, if the kind needs one
+ * @param number a parameter whose meaning depends on the kind
+ * @param group the index of the group that a command applies to
  */
 record Action(long at, Kind kind, int node, int other, int number, int group) {
-    /** Of the first group, if of any. */
+    /** Creates an action for the first group. */
     Action(long at, Kind kind, int node, int other, int number) {
         this(at, kind, node, other, number, 0);
     }
@@ -26,30 +26,33 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
     enum Kind {
         POWER_CUT,
         POWER_ON,
-        /** and power, when it has some */
+        /** Also cuts the power. */
         LOSE_JOURNAL,
         KILL_AGENT,
         START_AGENT,
         FREEZE,
         THAW,
-        /** one way, on the network {@code number} */
+        /** Cuts one direction of the network that {@code number} selects. */
         CUT,
-        /** both ways, on every network */
+        /** Cuts both directions on every network. */
         CUT_APART,
-        /** from everyone, on every network */
+        /** Cuts the appliance off from every host on every network. */
         ISOLATE,
         HEAL,
         CLOCK_JUMP,
-        /** in the config backups that are kept there */
+        /** Corrupts the config backups stored on the appliance. */
         FLIP_BITS,
         LOSE_BACKUPS,
-        /** the one with the journal: it takes nothing any more for a while, or not everything */
+        /** The journal's disk rejects some or all writes for a while. */
         DISK_FAILS,
-        /** the disks below its side of the mirrors, for a while */
+        /** The backing disks of the appliance's replicas fail for a while. */
         REPLICAS_FAIL,
-        /** when next an address opens there, and before its journal says so: the power goes, or of three once the agent */
+        /**
+         * The appliance loses power when it next opens an address, before its journal records that. One time in three,
+         * only the agent dies.
+         */
         DIES_AS_IT_OPENS,
-        /** for a while steps fail there with a probability of {@code number} percent */
+        /** Steps fail for a while, with a probability of {@code number} / 200. */
         STEPS_FAIL,
         FAILOVER,
         FAILOVER_ACCEPT_LOSS,
@@ -58,35 +61,40 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         UNDO_ACCEPT_LOSS,
         RESUME,
         RESOLVE,
-        /** on whoever serves: another lease, or none, with or without the witness; {@code number} says which */
+        /** Changes the lease and the witness to the combination that {@code number} selects. */
         CHANGE_TERMS,
-        /** on whoever serves: another one in the place of {@code other}, or one more or less; {@code number} says which */
+        /** Adds a member, or removes or replaces {@code other}, depending on {@code number}. */
         CHANGE_MEMBERS,
-        /** to the member {@code other}; typed on {@code node}, which forwards it unless it serves */
+        /** Moves the group to {@code other}. Runs on {@code node}, which forwards the command unless it is active. */
         MOVE,
         ADOPT,
-        /** of the member {@code other} */
+        /** Puts {@code other} into maintenance. */
         MAINTENANCE_ON,
         MAINTENANCE_OFF,
-        /** on the active appliance: another address or NIC; {@code number} says which */
+        /** Changes the failover address, the NIC or both, depending on {@code number}. */
         CHANGE_INTERFACE,
-        /** on the active appliance: every volume gets a larger size */
+        /** Grows every volume. */
         GROW,
-        /** the member {@code other} becomes the standby */
+        /** Makes {@code other} the standby. */
         REPLICA,
-        /** on the active appliance: turns automatic failover on again */
+        /** Turns automatic failover on again. */
         AUTO_ON,
-        /** by {@code number} seconds */
+        /** Sets the wall clock back by {@code number} seconds. */
         CLOCK_SET_BACK,
-        /** on the active appliance: adds or removes a unit; {@code number} says which */
+        /** Adds or removes the unit that {@code number} selects. */
         CHANGE_UNITS,
-        /** on the active appliance or, one time in four, on {@code node}; {@code number} says which {@link Ailment} */
+        /**
+         * Injects the {@link HealthFault} that {@code number} selects: on the active appliance or, one time in four, on
+         * {@code node}.
+         */
         AILMENT,
-        /** messages from {@code node} to {@code other} take {@code number} seconds, until the networks are healed */
+        /**
+         * Delays messages from {@code node} to {@code other} by {@code number} seconds, until the networks are healed.
+         */
         DELAY
     }
 
-    private static final Set<Kind> TYPED = Set.of(
+    private static final Set<Kind> COMMANDS = Set.of(
             Kind.FAILOVER,
             Kind.FAILOVER_ACCEPT_LOSS,
             Kind.FAILOVER_OVERRIDE,
@@ -104,8 +112,8 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             Kind.GROW,
             Kind.REPLICA);
 
-    /** What an operator types only after taking on the responsibility. */
-    static final Set<Kind> VOUCHING = Set.of(
+    /** Commands that rely on the operator's judgement, and can therefore excuse a violation. */
+    static final Set<Kind> JUDGEMENT_CALLS = Set.of(
             Kind.FAILOVER,
             Kind.FAILOVER_ACCEPT_LOSS,
             Kind.FAILOVER_OVERRIDE,
@@ -113,10 +121,10 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             Kind.RESUME,
             Kind.RESOLVE);
 
-    /** How often each kind is drawn; what follows it soon, most of the time, makes stories of it. */
-    private static final List<Kind> LOTS = lots();
+    /** The kinds to draw from, each repeated according to its weight. */
+    private static final List<Kind> WEIGHTED_KINDS = weightedKinds();
 
-    private static List<Kind> lots() {
+    private static List<Kind> weightedKinds() {
         List<Kind> all = new ArrayList<>();
         add(all, 4, Kind.POWER_CUT, Kind.FAILOVER, Kind.UNDO, Kind.KILL_AGENT, Kind.CUT);
         add(all, 2, Kind.CUT_APART, Kind.ISOLATE, Kind.FREEZE, Kind.STEPS_FAIL, Kind.FAILOVER_ACCEPT_LOSS);
@@ -131,20 +139,20 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         }
     }
 
-    /** A story of about {@code count} actions. */
-    static List<Action> story(Random random, int nodes, int count) {
+    /** Returns {@code count} random actions, most of them followed by the matching repair or failover. */
+    static List<Action> randomSchedule(Random random, int nodes, int count) {
         List<Action> all = new ArrayList<>();
         long at = 0;
         for (int i = 0; i < count; i++) {
             at += random.nextInt(5) == 0 ? 12_000 + random.nextInt(20_000) : random.nextInt(4_000);
-            Kind kind = LOTS.get(random.nextInt(LOTS.size()));
+            Kind kind = WEIGHTED_KINDS.get(random.nextInt(WEIGHTED_KINDS.size()));
             if (kind == Kind.LOSE_JOURNAL && all.stream().anyMatch(a -> a.kind() == Kind.LOSE_JOURNAL)) {
-                kind = Kind.POWER_CUT; // what two have forgotten nobody needs to know
+                kind = Kind.POWER_CUT; // The invariants do not cover two lost journals.
             }
             int node = random.nextInt(nodes);
             int other = (node + 1 + random.nextInt(nodes - 1)) % nodes;
             all.add(new Action(at, kind, node, other, random.nextInt(100)));
-            ended(random, kind).ifPresent(end -> {
+            repairOf(random, kind).ifPresent(end -> {
                 long last = all.get(all.size() - 1).at();
                 all.add(new Action(last + 200 + random.nextInt(20_000), end, node, other, 0));
             });
@@ -157,11 +165,11 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                             .skip(random.nextInt(nodes - 2))
                             .findFirst()
                             .orElseThrow();
-                    // at the same moment: their proposals meet
+                    // A third appliance fails over at the same moment, so that the proposals compete.
                     all.add(new Action(typed + random.nextInt(30), Kind.FAILOVER, third, node, 0));
                 }
                 if (random.nextBoolean()) {
-                    thereAndBack(all, random, at, node, other);
+                    addInterruptedUndo(all, random, at, node, other);
                 }
             }
         }
@@ -169,10 +177,10 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** The same, and now and then who votes, or the lease, changes. */
-    static List<Action> withTerms(Random random, List<Action> story) {
-        List<Action> all = new ArrayList<>(story);
-        long end = story.get(story.size() - 1).at();
+    /** Adds changes of the voters and the lease. */
+    static List<Action> withTerms(Random random, List<Action> schedule) {
+        List<Action> all = new ArrayList<>(schedule);
+        long end = schedule.get(schedule.size() - 1).at();
         for (int i = random.nextInt(4); i >= 0; i--) {
             all.add(new Action(random.nextInt((int) end + 1), Kind.CHANGE_TERMS, 0, 1, random.nextInt(100)));
         }
@@ -180,8 +188,11 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** The same after this: one that lost sight of the holder long ago takes over, in whose last moments others voted for it. */
-    static List<Action> afterFading(Random random, List<Action> story, int members) {
+    /**
+     * Prepends a partition in two stages. Half of the members lose the active appliance early, and one of them fails
+     * over while the rest are still renewing its lease.
+     */
+    static List<Action> afterStagedPartition(Random random, List<Action> schedule, int members) {
         List<Action> all = new ArrayList<>();
         long claimed = 11_300L + random.nextInt(1_000);
         long cut = claimed + random.nextInt(400);
@@ -190,11 +201,14 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         }
         all.add(new Action(claimed, Kind.FAILOVER, 1, 0, 0));
         all.add(new Action(claimed + 20_000, Kind.HEAL, 0, 1, 0));
-        return after(all, story);
+        return after(all, schedule);
     }
 
-    /** The same after this: a holder that only one had lost sight of, long before, dies; that one takes over. */
-    static List<Action> afterACut(Random random, List<Action> story) {
+    /**
+     * Prepends a partition between the active appliance and one member, which fails over after the active appliance
+     * later dies.
+     */
+    static List<Action> afterACut(Random random, List<Action> schedule) {
         long dies = 2_000L + random.nextInt(25_000);
         long claimed = dies + random.nextInt(6_000);
         return after(
@@ -204,19 +218,21 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                         new Action(claimed, Kind.FAILOVER, 1, 0, 0),
                         new Action(claimed + 10_000, Kind.HEAL, 0, 1, 0),
                         new Action(claimed + 10_000, Kind.POWER_ON, 0, 1, 0)),
-                story);
+                schedule);
     }
 
-    private static List<Action> after(List<Action> first, List<Action> story) {
-        return Stream.concat(first.stream(), story.stream().map(a -> a.at(a.at() + 45_000)))
+    private static List<Action> after(List<Action> first, List<Action> schedule) {
+        return Stream.concat(first.stream(), schedule.stream().map(a -> a.at(a.at() + 45_000)))
                 .sorted(Comparator.comparingLong(Action::at))
                 .toList();
     }
 
-    /** The same, and members change; half of the time one is cut off from all others then, and wants to take over. */
-    static List<Action> withMembers(Random random, List<Action> story, int nodes) {
-        List<Action> all = new ArrayList<>(story);
-        int end = (int) story.get(story.size() - 1).at() + 1;
+    /**
+     * Adds membership changes. During half of them, an appliance is cut off from all others and attempts a failover.
+     */
+    static List<Action> withMembers(Random random, List<Action> schedule, int nodes) {
+        List<Action> all = new ArrayList<>(schedule);
+        int end = (int) schedule.get(schedule.size() - 1).at() + 1;
         for (int i = random.nextInt(3); i >= 0; i--) {
             long at = random.nextInt(end);
             int off = random.nextInt(nodes);
@@ -234,11 +250,11 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** The same, and much of what is typed is typed twice, at once or a little later, or in the wrong order. */
-    static List<Action> withHaste(Random random, List<Action> story) {
-        List<Action> all = new ArrayList<>(story);
+    /** Repeats many of the commands, at once or a little later, and runs some out of order. */
+    static List<Action> withRepeatedCommands(Random random, List<Action> schedule) {
+        List<Action> all = new ArrayList<>(schedule);
         List<Action> typed =
-                story.stream().filter(a -> TYPED.contains(a.kind())).toList();
+                schedule.stream().filter(a -> COMMANDS.contains(a.kind())).toList();
         for (int i = 0; i < typed.size(); i++) {
             Action one = typed.get(i);
             Action next = typed.get(Math.min(i + 1, typed.size() - 1));
@@ -257,13 +273,13 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return new Action(when, kind, node, other, number, group);
     }
 
-    /** The same with several groups: what is typed is typed for one of them, or for all. */
-    static List<Action> among(Random random, List<Action> story, int groups) {
+    /** Assigns each command to one of several groups, or repeats it for all of them. */
+    static List<Action> acrossGroups(Random random, List<Action> schedule, int groups) {
         List<Action> all = new ArrayList<>();
-        for (Action a : story) {
+        for (Action a : schedule) {
             boolean each = random.nextInt(3) > 0;
             int one = random.nextInt(groups);
-            if (!TYPED.contains(a.kind())) {
+            if (!COMMANDS.contains(a.kind())) {
                 all.add(a);
                 continue;
             }
@@ -278,29 +294,29 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** The same, and now and then something happens to a disk. */
-    static List<Action> withDisks(Random random, List<Action> story, int nodes) {
-        List<Action> all = new ArrayList<>(story);
-        List<Kind> troubles = List.of(
+    /** Adds disk faults. */
+    static List<Action> withDisks(Random random, List<Action> schedule, int nodes) {
+        List<Action> all = new ArrayList<>(schedule);
+        List<Kind> faults = List.of(
                 Kind.FLIP_BITS,
                 Kind.FLIP_BITS,
                 Kind.LOSE_BACKUPS,
                 Kind.DISK_FAILS,
                 Kind.DISK_FAILS,
                 Kind.REPLICAS_FAIL);
-        int end = (int) story.get(story.size() - 1).at() + 1;
+        int end = (int) schedule.get(schedule.size() - 1).at() + 1;
         for (int i = random.nextInt(6); i > 0; i--) {
-            Kind kind = troubles.get(random.nextInt(troubles.size()));
+            Kind kind = faults.get(random.nextInt(faults.size()));
             all.add(new Action(random.nextInt(end), kind, random.nextInt(nodes), 0, random.nextInt(100)));
         }
         all.sort(Comparator.comparingLong(Action::at));
         return List.copyOf(all);
     }
 
-    /** The same, and an appliance dies in the moment in which an address opens there, most often in a failover. */
-    static List<Action> withOpenings(Random random, List<Action> story, int nodes) {
-        List<Action> all = new ArrayList<>(story);
-        int end = (int) story.get(story.size() - 1).at() + 1;
+    /** Adds crashes at the moment an address opens, mostly during a failover. */
+    static List<Action> withCrashesOnOpen(Random random, List<Action> schedule, int nodes) {
+        List<Action> all = new ArrayList<>(schedule);
+        int end = (int) schedule.get(schedule.size() - 1).at() + 1;
         for (int i = random.nextInt(3); i >= 0; i--) {
             long at = random.nextInt(end);
             int node = random.nextInt(nodes);
@@ -316,9 +332,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** The same after a series of planned actions and with more of them throughout. A fault strikes half of the moves. */
-    static List<Action> withMoves(Random random, List<Action> story, int members) {
-        List<Kind> troubles = List.of(
+    /** Adds planned operations before and throughout the schedule. A fault strikes half of the moves. */
+    static List<Action> withMoves(Random random, List<Action> schedule, int members) {
+        List<Kind> faults = List.of(
                 Kind.CUT_APART, Kind.KILL_AGENT, Kind.FREEZE, Kind.POWER_CUT, Kind.STEPS_FAIL, Kind.CUT, Kind.ISOLATE);
         List<Kind> planned = List.of(
                 Kind.MOVE,
@@ -331,19 +347,19 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                 Kind.ADOPT,
                 Kind.MAINTENANCE_ON,
                 Kind.MAINTENANCE_OFF);
-        List<Action> all = new ArrayList<>(after(List.of(), story));
+        List<Action> all = new ArrayList<>(after(List.of(), schedule));
         long end = all.get(all.size() - 1).at();
         for (long at = 1_000; at < end; at += 1_000 + random.nextInt(at < 45_000 ? 8_000 : 25_000)) {
             Kind kind = planned.get(random.nextInt(planned.size()));
             int to = random.nextInt(members);
             all.add(new Action(at, kind, random.nextInt(members), to, 0));
             if (kind == Kind.MOVE && random.nextBoolean()) {
-                Kind trouble = troubles.get(random.nextInt(troubles.size()));
+                Kind fault = faults.get(random.nextInt(faults.size()));
                 int victim = random.nextBoolean() ? to : random.nextInt(members);
                 int other = (victim + 1 + random.nextInt(members - 1)) % members;
                 long strikes = at + random.nextInt(3_000);
-                all.add(new Action(strikes, trouble, victim, other, random.nextInt(100)));
-                ended(random, trouble)
+                all.add(new Action(strikes, fault, victim, other, random.nextInt(100)));
+                repairOf(random, fault)
                         .ifPresent(over ->
                                 all.add(new Action(strikes + 200 + random.nextInt(8_000), over, victim, other, 0)));
             }
@@ -352,25 +368,25 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** The same with changes of the failover interface. A fault strikes two of three, and a failover may follow. */
-    static List<Action> withInterfaceChanges(Random random, List<Action> story, int members) {
-        List<Kind> troubles = List.of(
+    /** Adds changes of the failover interface. A fault strikes two of three, and a failover may follow. */
+    static List<Action> withInterfaceChanges(Random random, List<Action> schedule, int members) {
+        List<Kind> faults = List.of(
                 Kind.CUT_APART, Kind.KILL_AGENT, Kind.FREEZE, Kind.POWER_CUT, Kind.STEPS_FAIL, Kind.CUT, Kind.ISOLATE);
-        List<Action> all = new ArrayList<>(story);
-        int end = (int) story.get(story.size() - 1).at() + 1;
+        List<Action> all = new ArrayList<>(schedule);
+        int end = (int) schedule.get(schedule.size() - 1).at() + 1;
         for (int i = random.nextInt(4); i >= 0; i--) {
             long at = random.nextInt(random.nextBoolean() ? end : Math.min(end, 20_000));
             all.add(new Action(at, Kind.CHANGE_INTERFACE, 0, 1, random.nextInt(100)));
             if (random.nextInt(3) > 0) {
-                Kind trouble = troubles.get(random.nextInt(troubles.size()));
+                Kind fault = faults.get(random.nextInt(faults.size()));
                 int victim = random.nextBoolean() ? 0 : random.nextInt(members);
                 int other = (victim + 1 + random.nextInt(members - 1)) % members;
                 long strikes = at + random.nextInt(1_200);
-                all.add(new Action(strikes, trouble, victim, other, random.nextInt(100)));
+                all.add(new Action(strikes, fault, victim, other, random.nextInt(100)));
                 if (random.nextBoolean()) {
                     all.add(new Action(strikes + random.nextInt(8_000), Kind.FAILOVER, other, victim, 0));
                 }
-                ended(random, trouble)
+                repairOf(random, fault)
                         .ifPresent(over ->
                                 all.add(new Action(strikes + 200 + random.nextInt(12_000), over, victim, other, 0)));
             }
@@ -379,18 +395,21 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** The same with a volume that starts to grow just before one of the other events. */
-    static List<Action> withGrowth(Random random, List<Action> story) {
-        List<Action> all = new ArrayList<>(story);
-        long at = story.get(random.nextInt(story.size())).at() - random.nextInt(300);
+    /** Grows the volumes just before one of the other events. */
+    static List<Action> withGrowth(Random random, List<Action> schedule) {
+        List<Action> all = new ArrayList<>(schedule);
+        long at = schedule.get(random.nextInt(schedule.size())).at() - random.nextInt(300);
         all.add(new Action(Math.max(0, at), Kind.GROW, 0, 1, 0));
         all.sort(Comparator.comparingLong(Action::at));
         return List.copyOf(all);
     }
 
-    /** The same after a chain of failovers, and with changes of the standby. The active appliance dies during half of them. */
-    static List<Action> withSpares(Random random, List<Action> story, int members) {
-        List<Action> all = new ArrayList<>(after(List.of(), story));
+    /**
+     * Adds changes of the standby before and throughout the schedule. A power cut and a failover interrupt half of
+     * them.
+     */
+    static List<Action> withSpares(Random random, List<Action> schedule, int members) {
+        List<Action> all = new ArrayList<>(after(List.of(), schedule));
         long end = all.get(all.size() - 1).at();
         for (long at = 1_000; at < end; at += random.nextInt(random.nextBoolean() ? 3_000 : 30_000)) {
             int to = random.nextInt(members);
@@ -415,14 +434,16 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
     }
 
     /**
-     * The same with nobody who fails over, overrides or accepts loss. Now and then an appliance is cut off from all others
-     * while its clients still reach it, at once, or one network after the other, or again and again.
+     * Removes the {@link #JUDGEMENT_CALLS}, and adds power cuts and partitions in which clients still reach the
+     * appliance. A partition may be sudden, gradual or flapping.
      */
-    static List<Action> unattended(Random random, List<Action> story, int nodes) {
+    static List<Action> unattended(Random random, List<Action> schedule, int nodes) {
         List<Action> all = new ArrayList<>(after(
                 List.of(),
-                story.stream().filter(a -> !VOUCHING.contains(a.kind())).toList()));
-        long end = 45_000 + story.get(story.size() - 1).at();
+                schedule.stream()
+                        .filter(a -> !JUDGEMENT_CALLS.contains(a.kind()))
+                        .toList()));
+        long end = 45_000 + schedule.get(schedule.size() - 1).at();
         for (long at = 2_000; at < end; at += 15_000 + random.nextInt(30_000)) {
             int victim = at < 45_000 && random.nextBoolean() ? 0 : random.nextInt(nodes);
             Kind kind = List.of(Kind.CUT_APART, Kind.CUT_APART, Kind.POWER_CUT, Kind.MAINTENANCE_ON)
@@ -452,9 +473,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** Ailments strike shortly before other events, and in quiet times. */
-    static List<Action> withAilments(Random random, List<Action> story, int members) {
-        List<Action> all = new ArrayList<>(after(List.of(), story));
+    /** Adds health faults, both shortly before other events and in quiet periods. */
+    static List<Action> withHealthFaults(Random random, List<Action> schedule, int members) {
+        List<Action> all = new ArrayList<>(after(List.of(), schedule));
         for (int i = random.nextInt(3); i >= 0; i--) {
             long next = all.get(random.nextInt(all.size())).at();
             long at = Math.max(0, next - random.nextInt(random.nextBoolean() ? 4_000 : 40_000));
@@ -465,9 +486,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
     }
 
     /** Units change shortly before other events. Some schedules then last long enough for a drill to become overdue. */
-    static List<Action> withUnitChanges(Random random, List<Action> story) {
-        List<Action> all = new ArrayList<>(story);
-        for (Action next : story) {
+    static List<Action> withUnitChanges(Random random, List<Action> schedule) {
+        List<Action> all = new ArrayList<>(schedule);
+        for (Action next : schedule) {
             if (random.nextInt(4) == 0) {
                 all.add(new Action(
                         Math.max(0, next.at() - random.nextInt(1_500)), Kind.CHANGE_UNITS, 0, 0, random.nextInt(3)));
@@ -479,9 +500,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
     }
 
     /** Soon after the mirror may have broken, a clock is set back by about as long as a failover takes. */
-    static List<Action> withClocksSetBack(Random random, List<Action> story, int nodes) {
-        List<Action> all = new ArrayList<>(story);
-        for (Action cut : story) {
+    static List<Action> withClocksSetBack(Random random, List<Action> schedule, int nodes) {
+        List<Action> all = new ArrayList<>(schedule);
+        for (Action cut : schedule) {
             if (cut.kind() == Kind.CUT || cut.kind() == Kind.ISOLATE) {
                 int node = cut.kind() == Kind.CUT ? cut.other() : random.nextInt(nodes);
                 long at = cut.at() + random.nextInt(12_000);
@@ -496,7 +517,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** Returns when the last link is cut. */
+    /** Returns the time by which the last link is cut. */
     private static long cutOff(List<Action> all, Random random, long at, int victim, int nodes) {
         long last = at + (random.nextBoolean() ? 0 : random.nextInt(4_000));
         for (int other = 0; other < nodes; other++) {
@@ -508,9 +529,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return last;
     }
 
-    /** It comes back, and while the group is handed back to it something else happens. */
-    private static void thereAndBack(List<Action> all, Random random, long at, int node, int other) {
-        List<Kind> troubles =
+    /** Powers the appliance on again, and adds an undo that a fault interrupts. */
+    private static void addInterruptedUndo(List<Action> all, Random random, long at, int node, int other) {
+        List<Kind> faults =
                 List.of(Kind.CUT_APART, Kind.KILL_AGENT, Kind.FREEZE, Kind.POWER_CUT, Kind.STEPS_FAIL, Kind.CUT);
         long undo = at + 18_000 + random.nextInt(6_000);
         boolean there = random.nextBoolean();
@@ -518,13 +539,13 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         all.add(new Action(undo, Kind.UNDO, other, node, 0));
         all.add(new Action(
                 undo + random.nextInt(3_000),
-                troubles.get(random.nextInt(troubles.size())),
+                faults.get(random.nextInt(faults.size())),
                 there ? node : other,
                 there ? other : node,
                 random.nextInt(100)));
     }
 
-    private static java.util.Optional<Kind> ended(Random random, Kind kind) {
+    private static java.util.Optional<Kind> repairOf(Random random, Kind kind) {
         return random.nextInt(5) == 0
                 ? java.util.Optional.empty()
                 : switch (kind) {

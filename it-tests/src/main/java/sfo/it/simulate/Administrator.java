@@ -31,7 +31,7 @@ final class Administrator {
     private static final Pattern NOT_TYPED =
             Pattern.compile("(status|members|history|cdp|backup|group show|group replace)\\b.*");
 
-    /** Their remedies are for later, when clients are served again. */
+    /** Reasons whose remedies can wait until clients are served again. */
     private static final Predicate<Reason> ABOUT_REDUNDANCY = ReasonCode.anyOf(
             ReasonCode.IN_MAINTENANCE,
             ReasonCode.AUTO_FAILOVER_STOPPED,
@@ -39,7 +39,7 @@ final class Administrator {
             ReasonCode.TERMS_CHANGE);
 
     /** @param line the arguments of {@code sfo} */
-    record Command(Part on, String line) {
+    record Command(Participant on, String line) {
         @Override
         public String toString() {
             return on.name + "# sfo " + line;
@@ -55,27 +55,31 @@ final class Administrator {
     }
 
     /** The running appliances that know themselves to be voters. */
-    List<Part> voters() {
-        return group.parts()
-                .filter(part -> part.node.answers()
-                        && part.definition()
-                                .filter(known -> known.hasVoter(part.name))
+    List<Participant> voters() {
+        return group.participants()
+                .filter(participant -> participant.node.answers()
+                        && participant
+                                .definition()
+                                .filter(known -> known.hasVoter(participant.name))
                                 .isPresent())
                 .toList();
     }
 
-    List<Part> members() {
+    List<Participant> members() {
         return voters().stream()
-                .filter(part -> part.definition().orElseThrow().members().contains(part.name))
+                .filter(participant ->
+                        participant.definition().orElseThrow().members().contains(participant.name))
                 .toList();
     }
 
     /** The appliance whose clients are answered during the next second. */
-    Optional<Part> server() {
+    Optional<Participant> server() {
         long before = world.now();
         pause(1_000);
-        return group.parts()
-                .filter(part -> part.isOpen() && part.isServing() && (!group.hasVolume() || group.servedAt > before))
+        return group.participants()
+                .filter(participant -> participant.isOpen()
+                        && participant.isServing()
+                        && (!group.hasVolume() || group.servedAt > before))
                 .findFirst();
     }
 
@@ -84,13 +88,16 @@ final class Administrator {
     }
 
     /** The commands that this appliance's status suggests, and those of a check that it suggests. */
-    List<Command> advice(Part part) {
-        Views.GroupView status = GroupViews.view(part.status(), part.name);
-        String text = status.waiting() + "\n" + FailoverOutlook.of(status, part.name, Optional.empty());
+    List<Command> advice(Participant participant) {
+        Views.GroupView status = GroupViews.view(participant.status(), participant.name);
+        String text = status.waiting() + "\n" + FailoverOutlook.of(status, participant.name, Optional.empty());
         List<Command> found = new ArrayList<>();
-        for (Command command : suggestions(part, text, status.reasons())) {
+        for (Command command : suggestions(participant, text, status.reasons())) {
             if (command.line().startsWith("check ")
-                    && !part.status().heard().contains(part.claim().appliance())
+                    && !participant
+                            .status()
+                            .heard()
+                            .contains(participant.claim().appliance())
                     && !status.servedHere()) {
                 Answer check = run(command);
                 found.addAll(suggestions(command.on(), check.text(), check.reasons()));
@@ -104,7 +111,7 @@ final class Administrator {
                 .toList();
     }
 
-    private List<Command> suggestions(Part shownOn, String text, List<Reason> reasons) {
+    private List<Command> suggestions(Participant shownOn, String text, List<Reason> reasons) {
         return Stream.concat(
                         Stream.of(text),
                         reasons.stream().filter(ABOUT_REDUNDANCY.negate()).map(Reason::mend))
@@ -118,7 +125,7 @@ final class Administrator {
     }
 
     Answer run(Command command) {
-        world.tell(command.toString());
+        world.log(command.toString());
         CompletableFuture<Answer> answer = command.on().ask(request(command));
         long deadline = world.now() + ANSWER_LIMIT;
         while (!answer.isDone()) {
@@ -131,11 +138,11 @@ final class Administrator {
     }
 
     private OperatorRequest request(Command command) {
-        List<String> words = List.of(command.line().split(" ", -1));
-        Optional<String> override = option(words, "--override");
-        boolean loss = words.contains("--accept-loss");
-        boolean dryRun = words.contains("--dry-run");
-        return switch (words.get(0)) {
+        List<String> args = List.of(command.line().split(" ", -1));
+        Optional<String> override = option(args, "--override");
+        boolean loss = args.contains("--accept-loss");
+        boolean dryRun = args.contains("--dry-run");
+        return switch (args.get(0)) {
             case "check" -> new OperatorRequest.Check();
             case "resolve" -> new OperatorRequest.Resolve(Node.ROOT);
             case "resume" -> new OperatorRequest.Resume(Node.ROOT, List.of(), override);
@@ -143,7 +150,7 @@ final class Administrator {
                 new OperatorRequest.Failover(
                         new Requests.Failover(
                                 group.name(),
-                                option(words, "--from"),
+                                option(args, "--from"),
                                 Optional.empty(),
                                 Optional.empty(),
                                 override,
@@ -151,39 +158,39 @@ final class Administrator {
                                 dryRun),
                         Node.ROOT);
             case "undo" -> new OperatorRequest.Undo(new Requests.Undo(group.name(), loss, dryRun), Node.ROOT);
-            case "move" -> planned(Kind.MOVE, option(words, "--to").orElse(command.on().name), dryRun);
+            case "move" -> planned(Kind.MOVE, option(args, "--to").orElse(command.on().name), dryRun);
             case "adopt" -> planned(Kind.ADOPT, command.on().claim().appliance(), dryRun);
             case "maintenance" ->
-                planned(words.contains("on") ? Kind.MAINTENANCE_ON : Kind.MAINTENANCE_OFF, words.get(2), dryRun);
+                planned(args.contains("on") ? Kind.MAINTENANCE_ON : Kind.MAINTENANCE_OFF, args.get(2), dryRun);
             case "group" ->
-                option(words, "--replica")
+                option(args, "--replica")
                         .map(to -> planned(loss ? Kind.REPLICA_OVERWRITE : Kind.REPLICA, to, false))
                         .orElseGet(() -> new OperatorRequest.Change(
-                                known -> changed(known, command.on(), words), "changed", Node.ROOT, override));
+                                known -> changed(known, command.on(), args), "changed", Node.ROOT, override));
             default -> throw new IllegalArgumentException("the simulator does not know " + command);
         };
     }
 
-    private GroupDefinition changed(GroupDefinition known, Part on, List<String> words) {
-        if (words.get(1).equals("remove")) {
+    private GroupDefinition changed(GroupDefinition known, Participant on, List<String> args) {
+        if (args.get(1).equals("remove")) {
             return DefinitionRules.withMembers(
                     known,
                     new Requests.MembersChange(
                             group.name(),
-                            Optional.of(words.get(3)),
+                            Optional.of(args.get(3)),
                             Optional.empty(),
                             Map.of(),
                             Map.of(),
-                            option(words, "--override")),
+                            option(args, "--override")),
                     on.name);
         }
-        if (words.contains("--auto-failover")) {
+        if (args.contains("--auto-failover")) {
             return ProtectionRules.withAutoFailover(
-                    known, Optional.of(AutoFailover.on(on.node.wall())).filter(any -> words.contains("on")));
+                    known, Optional.of(AutoFailover.on(on.node.wall())).filter(any -> args.contains("on")));
         }
-        Optional<Lease> lease = words.contains("off")
+        Optional<Lease> lease = args.contains("off")
                 ? Optional.empty()
-                : option(words, "--lease")
+                : option(args, "--lease")
                         .map(seconds -> new Lease(Integer.parseInt(seconds)))
                         .or(known::lease);
         return DefinitionRules.withTerms(
@@ -192,14 +199,14 @@ final class Administrator {
                         group.name(),
                         Optional.of(lease),
                         List.of(),
-                        option(words, "--no-witness").stream().toList()));
+                        option(args, "--no-witness").stream().toList()));
     }
 
     private OperatorRequest planned(Kind kind, String appliance, boolean dryRun) {
         return new OperatorRequest.Planned(new Requests.Planned(group.name(), kind, appliance, dryRun), Node.ROOT);
     }
 
-    private static Optional<String> option(List<String> words, String name) {
-        return words.stream().dropWhile(word -> !word.equals(name)).skip(1).findFirst();
+    private static Optional<String> option(List<String> args, String name) {
+        return args.stream().dropWhile(word -> !word.equals(name)).skip(1).findFirst();
     }
 }

@@ -25,16 +25,16 @@ final class Advice {
     private Advice() {}
 
     /** The request that the status suggests now, after a trial whose decisions are discarded. */
-    static Optional<OperatorRequest> checked(Core core, Member me, GroupState state, Memory memory, Moment now) {
+    static Optional<OperatorRequest> checked(Rules rules, Member me, GroupState state, Memory memory, Moment now) {
         String command = Optional.ofNullable(
                         MemberStatus.health(me, state, memory, now).get(me.self()))
                 .map(Health::command)
                 .orElse("");
         Optional<OperatorRequest> suggested = request(command);
         suggested.ifPresent(request -> {
-            Decision first = core.member(me, state, memory, now, new Input.Request("trial", request));
+            Decision first = rules.member(me, state, memory, now, new Input.Request("trial", request));
             Decision last = first.effects().stream().anyMatch(MemberEffect.InspectMounts.class::isInstance)
-                    ? core.member(me, state, first.memory(), now, new Input.MountsInspected("trial", List.of()))
+                    ? rules.member(me, state, first.memory(), now, new Input.MountsInspected("trial", List.of()))
                     : first;
             for (MemberEffect effect : last.effects()) {
                 if (effect instanceof MemberEffect.Reply reply && reply.answer().exit() != ExitCode.DONE) {
@@ -83,10 +83,10 @@ final class Advice {
     }
 
     private static Optional<OperatorRequest> request(String command) {
-        String[] words = command.split(" ", -1);
+        String[] args = command.split(" ", -1);
         if (command.startsWith("sfo move ")) {
             return Optional.of(new OperatorRequest.Planned(
-                    new Requests.Planned(words[2], Requests.Planned.Kind.MOVE, words[4], false), Node.ROOT));
+                    new Requests.Planned(args[2], Requests.Planned.Kind.MOVE, args[4], false), Node.ROOT));
         }
         return command.startsWith("sfo resume ")
                 ? Optional.of(new OperatorRequest.Resume(Node.ROOT))

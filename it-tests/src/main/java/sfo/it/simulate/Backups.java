@@ -26,7 +26,7 @@ import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
 import sfo.protocol.peer.BackupMessage;
 
-/** An appliance's config backups: its own and its peers', on a disk that flips bits and forgets. */
+/** The config backups that an appliance stores for itself and its peers, on a disk that can corrupt or lose them. */
 final class Backups {
     private static final long GREET = 5_000;
     private static final Duration EVERY = Duration.ofSeconds(30);
@@ -38,11 +38,11 @@ final class Backups {
     private final Node node;
     private final World world;
 
-    // on its disk
+    // Persistent state.
     private final Map<BackupRef, ConfigBackup> files = new TreeMap<>();
-    private final Map<BackupRef, String> aside = new TreeMap<>();
+    private final Map<BackupRef, String> quarantined = new TreeMap<>();
 
-    // what dies with the agent
+    // State that is lost when the agent stops.
     private final Map<String, TreeMap<BackupRef, Kept>> index = new HashMap<>();
     private final Map<String, Holding> holdings = new HashMap<>();
     private final Map<String, BackupRef> atPeer = new HashMap<>();
@@ -56,7 +56,7 @@ final class Backups {
         this.world = node.world;
     }
 
-    // --- what befalls them
+    // --- restarts and faults
 
     void agentStarts() {
         index.clear();
@@ -65,27 +65,27 @@ final class Backups {
         refused.clear();
         inventory = Optional.empty();
         above = Optional.empty();
-        aside.forEach(this::putBad);
+        quarantined.forEach(this::putBad);
         List.copyOf(files.keySet()).forEach(this::check);
-        node.later(world.dice(1_000), this::greet);
+        node.later(world.randomInt(1_000), this::greet);
         node.later(EVERY.toMillis(), this::timer);
         node.later(VERIFY, this::verify);
     }
 
-    /** One bit in each second file, wherever. */
+    /** Flips one random bit in about half of the files. */
     void flipBits() {
-        world.tell("bits flip in the config backups on " + node.name);
+        world.log("bits flip in the config backups on " + node.name);
         files.replaceAll((ref, backup) -> world.chance(0.5) ? flipped(backup) : backup);
     }
 
     void lost() {
-        world.tell(node.name + " loses its config backups");
+        world.log(node.name + " loses its config backups");
         files.clear();
-        aside.clear();
+        quarantined.clear();
     }
 
     private ConfigBackup flipped(ConfigBackup b) {
-        return switch (world.dice(3)) {
+        return switch (world.randomInt(3)) {
             case 0 -> new ConfigBackup(flipped(b.header()), b.signature(), b.certificate(), b.payload());
             case 1 -> new ConfigBackup(b.header(), flipped(b.signature()), b.certificate(), b.payload());
             default -> new ConfigBackup(b.header(), b.signature(), b.certificate(), flipped(b.payload()));
@@ -93,17 +93,18 @@ final class Backups {
     }
 
     private String flipped(String text) {
-        int at = world.dice(text.length());
-        return text.substring(0, at) + (char) (text.charAt(at) ^ (1 << world.dice(6))) + text.substring(at + 1);
+        int at = world.randomInt(text.length());
+        return text.substring(0, at) + (char) (text.charAt(at) ^ (1 << world.randomInt(6))) + text.substring(at + 1);
     }
 
-    // --- its own
+    // --- local backups
 
-    /** What it holds of a group now. */
-    void holds(Part part, Optional<GroupDefinition> group, Claim claim) {
-        Holding now = new Holding(part.group.name(), group, claim);
+    /** Records the group's current definition and claim, and creates a backup if they changed. */
+    void holds(Participant participant, Optional<GroupDefinition> group, Claim claim) {
+        Holding now = new Holding(participant.group.name(), group, claim);
         if (!now.equals(holdings.put(now.group(), now))) {
-            List<String> known = node.parts.stream().map(p -> p.group.name()).toList();
+            List<String> known =
+                    node.participants.stream().map(p -> p.group.name()).toList();
             BackupRules.inventory(node.name, known, holdings, Map.of()).ifPresent(all -> {
                 inventory = Optional.of(all);
                 make(false);
@@ -111,7 +112,7 @@ final class Backups {
         }
     }
 
-    /** Somebody may have changed a setting. */
+    /** Creates the periodic backup, sometimes with a changed setting. */
     private void timer() {
         inventory = inventory.map(i -> new Inventory(
                 i.appliance(), i.groups(), i.claims(), Map.of("smb.conf", "# " + (world.chance(0.5) ? ++changes : 0))));
@@ -139,22 +140,22 @@ final class Backups {
                 sha256,
                 BackupParts.utf8Length(payload),
                 BackupParts.describe(BackupParts.cut(payload))));
-        ConfigBackup made = new ConfigBackup(header, sealed(node.name, header), "", payload);
-        world.made.add(made);
+        ConfigBackup made = new ConfigBackup(header, sign(node.name, header), "", payload);
+        world.authenticBackups.add(made);
         try {
             keep(made);
-            node.later(1 + world.dice(20), () -> peers().forEach(this::offer));
+            node.later(1 + world.randomInt(20), () -> peers().forEach(this::offer));
         } catch (BadBackup e) {
-            world.tell(node.name + " keeps no config backup of its own: " + e.getMessage());
+            world.log(node.name + " keeps no config backup of its own: " + e.getMessage());
         }
     }
 
-    /** What signature and certificate are for: nobody but the appliance itself makes this from that header. */
-    private static String sealed(String appliance, String header) {
+    /** Stands in for the signature and certificate, which bind a header to its appliance. */
+    private static String sign(String appliance, String header) {
         return BackupParts.sha256("the key of " + appliance + "\n" + header);
     }
 
-    // --- between peers
+    // --- exchange with peers
 
     private List<Node> peers() {
         return world.nodes.stream().filter(other -> other != node).toList();
@@ -162,23 +163,23 @@ final class Backups {
 
     private void greet() {
         for (Node peer : peers()) {
-            say(peer, new BackupMessage.Hello(""));
+            send(peer, new BackupMessage.Hello(""));
         }
         node.later(GREET, this::greet);
     }
 
-    private void say(Node peer, BackupMessage message) {
-        world.carry(node, peer, () -> peer.backups.take(node, message));
+    private void send(Node peer, BackupMessage message) {
+        world.deliver(node, peer, () -> peer.backups.take(node, message));
     }
 
-    /** As long as the peer says that it has another one. */
+    /** Offers the newest backup unless the peer has it or has refused it. */
     private void offer(Node peer) {
         BackupRules.newestGood(kept(node.name)).ifPresent(newest -> {
             BackupRef has = atPeer.get(peer.name);
             boolean there = has != null && has.compareTo(newest.ref()) >= 0;
             if (!there && !newest.ref().equals(refused.get(peer.name))) {
                 load(newest.ref())
-                        .ifPresent(l -> say(
+                        .ifPresent(l -> send(
                                 peer,
                                 new BackupMessage.Offer(
                                         l.header().epoch(),
@@ -190,21 +191,21 @@ final class Backups {
 
     private void take(Node peer, BackupMessage message) {
         if (node.hasAgent()) {
-            node.later(world.dice(5), () -> heard(peer, message));
+            node.later(world.randomInt(5), () -> onMessage(peer, message));
         }
     }
 
-    private void heard(Node peer, BackupMessage message) {
+    private void onMessage(Node peer, BackupMessage message) {
         if (message instanceof BackupMessage.Hello) {
             node.sees(peer);
-            say(peer, newest(peer));
+            send(peer, newest(peer));
         } else if (message instanceof BackupMessage.Holds m) {
-            m.newest().ifPresentOrElse(copy -> heldAt(peer, copy), () -> atPeer.remove(peer.name));
+            m.newest().ifPresentOrElse(copy -> onPeerHas(peer, copy), () -> atPeer.remove(peer.name));
             offer(peer);
         } else if (message instanceof BackupMessage.Refused m) {
             refused.put(peer.name, new BackupRef(node.name, m.epoch(), m.sequence()));
         } else if (message instanceof BackupMessage.Need m) {
-            load(new BackupRef(node.name, m.epoch(), m.sequence())).ifPresent(l -> say(peer, parts(l, m.parts())));
+            load(new BackupRef(node.name, m.epoch(), m.sequence())).ifPresent(l -> send(peer, parts(l, m.parts())));
         } else if (message instanceof BackupMessage.Offer m) {
             orRefused(peer, m.epoch(), m.sequence(), () -> {
                 BackupHeader header = headerOf(peer, m.header());
@@ -230,10 +231,10 @@ final class Backups {
 
     private void orRefused(Node peer, long epoch, long sequence, Work work) {
         try {
-            say(peer, work.done());
+            send(peer, work.done());
         } catch (BadBackup e) {
-            say(peer, new BackupMessage.Refused(epoch, sequence, String.valueOf(e.getMessage())));
-            say(peer, newest(peer));
+            send(peer, new BackupMessage.Refused(epoch, sequence, String.valueOf(e.getMessage())));
+            send(peer, newest(peer));
         }
     }
 
@@ -242,8 +243,8 @@ final class Backups {
                 .map(k -> new BackupMessage.Copy(k.ref().epoch(), k.ref().sequence(), k.sha256())));
     }
 
-    /** A later one than this appliance has: its disk forgot. */
-    private void heldAt(Node peer, BackupMessage.Copy copy) {
+    /** Records which backup the peer has. One newer than ours means that the local disk has lost data. */
+    private void onPeerHas(Node peer, BackupMessage.Copy copy) {
         BackupRef ref = new BackupRef(node.name, copy.epoch(), copy.sequence());
         atPeer.put(peer.name, ref);
         boolean news = above.filter(known -> known.compareTo(ref) >= 0).isEmpty();
@@ -326,7 +327,7 @@ final class Backups {
         return texts;
     }
 
-    // --- what is kept
+    // --- storage
 
     private Map<BackupRef, Kept> of(String appliance) {
         return index.computeIfAbsent(appliance, a -> new TreeMap<>());
@@ -352,7 +353,7 @@ final class Backups {
     }
 
     private Loaded verified(BackupRef ref, ConfigBackup backup) throws BadBackup {
-        Loaded known = world.read.get(backup);
+        Loaded known = world.verifiedBackups.get(backup);
         if (known != null && known.header().ref().equals(ref)) {
             return known;
         }
@@ -360,14 +361,14 @@ final class Backups {
         if (!header.ref().equals(ref)) {
             throw new BadBackup("it is " + header.ref() + " under the name of " + ref);
         }
-        boolean sealed = sealed(header.appliance(), backup.header()).equals(backup.signature());
-        Optional<String> fault = sealed ? Optional.empty() : Optional.of("it is not signed by " + header.appliance());
-        Loaded loaded = new Loaded(header, backup, world.core.content(header, backup.payload(), fault));
-        world.read.put(backup, loaded);
+        boolean signed = sign(header.appliance(), backup.header()).equals(backup.signature());
+        Optional<String> fault = signed ? Optional.empty() : Optional.of("it is not signed by " + header.appliance());
+        Loaded loaded = new Loaded(header, backup, world.rules.content(header, backup.payload(), fault));
+        world.verifiedBackups.put(backup, loaded);
         return loaded;
     }
 
-    /** Reads one that was good; empty if it no longer is, and then it is set aside. */
+    /** Reads and verifies a backup. A damaged one is quarantined, and the result is empty. */
     private Optional<Loaded> load(BackupRef ref) {
         ConfigBackup file = files.get(ref);
         try {
@@ -378,7 +379,7 @@ final class Backups {
         } catch (BadBackup e) {
             String why = String.valueOf(e.getMessage());
             if (files.remove(ref) != null) {
-                aside.put(ref, why);
+                quarantined.put(ref, why);
             }
             putBad(ref, why);
             return Optional.empty();
@@ -402,55 +403,56 @@ final class Backups {
     private void keep(ConfigBackup backup) throws BadBackup {
         BackupHeader header = header(backup.header());
         Loaded loaded = verified(header.ref(), backup);
-        if (!world.made.contains(backup)) {
+        if (!world.authenticBackups.contains(backup)) {
             throw new World.Violation(
                     "I8", node.name + " keeps as good what " + header.appliance() + " never made: " + header.ref());
         }
         if (!node.stores()) {
             throw new BadBackup("can't write: no space left on device");
         }
-        Optional<BackupRef> before = newestTrue(header.appliance());
+        Optional<BackupRef> before = newestIntact(header.appliance());
         files.put(header.ref(), backup);
         putGood(loaded);
         for (BackupRef gone : BackupRules.expired(kept(header.appliance()), Set.of(), KEEP)) {
             files.remove(gone);
-            aside.remove(gone);
+            quarantined.remove(gone);
             of(gone.appliance()).remove(gone);
         }
-        Optional<BackupRef> after = newestTrue(header.appliance());
+        Optional<BackupRef> after = newestIntact(header.appliance());
         if (before.isPresent()
                 && after.filter(a -> a.compareTo(before.get()) >= 0).isEmpty()) {
             throw new World.Violation("I8", node.name + " gives up the good " + before.get() + " for " + header.ref());
         }
     }
 
-    /** Of those that are to the letter what their appliance made, whatever is known of them here. */
-    private Optional<BackupRef> newestTrue(String appliance) {
+    /** The newest stored backup that is really intact, regardless of what the index says. */
+    private Optional<BackupRef> newestIntact(String appliance) {
         return files.entrySet().stream()
-                .filter(file -> file.getKey().appliance().equals(appliance) && world.made.contains(file.getValue()))
+                .filter(file ->
+                        file.getKey().appliance().equals(appliance) && world.authenticBackups.contains(file.getValue()))
                 .map(Map.Entry::getKey)
                 .max(BackupRef::compareTo);
     }
 
-    // --- what a failover goes by
+    // --- selection for a failover
 
     /**
-     * What the newest good backup of an appliance says.
+     * The content of an appliance's newest valid backup.
      *
-     * @param flaw why there is none; empty if there is
+     * @param flaw why no backup is usable; empty if one is
      */
     record Newest(Optional<Inventory> inventory, Optional<String> flaw) {}
 
-    Newest newestFor(Part from, Claim holds, boolean given) {
+    Newest newestFor(Participant from, Claim holds, boolean justHandedOver) {
         String group = from.group.name();
         while (true) {
-            BackupRules.Choice choice = world.core.choose(from.name, group, kept(from.name), node.wall(), EVERY);
+            BackupRules.Choice choice = world.rules.choose(from.name, group, kept(from.name), node.wall(), EVERY);
             if (choice.backup().isEmpty()) {
                 List<String> codes = choice.reasons().stream().map(Reason::code).toList();
                 checkNone(from, holds, codes);
                 return new Newest(
                         Optional.empty(),
-                        given && codes.equals(List.of("BACKUP-LACKS-GROUP"))
+                        justHandedOver && codes.equals(List.of("BACKUP-LACKS-GROUP"))
                                 ? Optional.empty()
                                 : Optional.of(codes.toString()));
             }
@@ -462,13 +464,13 @@ final class Backups {
         }
     }
 
-    /** I8: nothing is taken over from a bad one, or from an older one of the same lineage. */
+    /** I8: a failover never uses a damaged backup, or an outdated one from the same epoch. */
     private void checkChosen(String group, Loaded chosen) {
         BackupRef ref = chosen.header().ref();
-        if (!world.made.contains(chosen.backup())) {
+        if (!world.authenticBackups.contains(chosen.backup())) {
             throw new World.Violation("I8", node.name + " takes " + group + " over from the bad " + ref);
         }
-        newestTrue(ref.appliance())
+        newestIntact(ref.appliance())
                 .filter(newest -> newest.epoch() == ref.epoch() && newest.compareTo(ref) > 0)
                 .ifPresent(newest -> {
                     throw new World.Violation(
@@ -477,17 +479,18 @@ final class Backups {
     }
 
     /**
-     * I8: a good one by which the group is held as it is known here is good enough. One that lost its journal hears of its
-     * groups again one by one, and says so; so does one that has heard of a higher claim, and holds the group no more.
+     * I8: a failover must not reject an intact backup that has the group under the known claim. A newer backup may
+     * rightly omit the group if its appliance has lost its journal or has learned of a higher claim.
      */
-    private void checkNone(Part from, Claim holds, List<String> why) {
+    private void checkNone(Participant from, Claim holds, List<String> why) {
         boolean gaveUp = from.claim().outranks(holds) && why.equals(List.of("BACKUP-LACKS-GROUP"));
-        if (from.node.forgot() || gaveUp) {
+        if (from.node.hasLostJournal() || gaveUp) {
             return;
         }
         String group = from.group.name();
         for (Map.Entry<BackupRef, ConfigBackup> file : files.entrySet()) {
-            boolean good = file.getKey().appliance().equals(from.name) && world.made.contains(file.getValue());
+            boolean good =
+                    file.getKey().appliance().equals(from.name) && world.authenticBackups.contains(file.getValue());
             if (good && holds.equals(inventoryOf(file.getValue()).claims().get(group))) {
                 throw new World.Violation(
                         "I8",

@@ -26,14 +26,14 @@ final class Drills {
      */
     private static final long OVERDUE = 430_000;
 
-    private final Part part;
+    private final Participant participant;
     private final World world;
     private Optional<Drill> last = Optional.empty();
     private long idleSince;
 
-    Drills(Part part) {
-        this.part = part;
-        this.world = part.world;
+    Drills(Participant participant) {
+        this.participant = participant;
+        this.world = participant.world;
     }
 
     static GroupDefinition scheduled(GroupDefinition group, Instant now) {
@@ -46,40 +46,45 @@ final class Drills {
 
     void tick(GroupViews.Known known) {
         GroupDefinition group = known.state().definition().orElseThrow();
-        boolean replica = part.side.role == Role.SECONDARY && part.side.sync == Sync.REPLICATING;
-        if (!replica || !part.node.answers() || !DrillRules.isStandby(known.state(), part.name) || !part.agrees()) {
+        boolean replica = participant.copy.role == Role.SECONDARY && participant.copy.sync == Sync.REPLICATING;
+        if (!replica
+                || !participant.node.answers()
+                || !DrillRules.isStandby(known.state(), participant.name)
+                || !participant.agrees()) {
             idleSince = world.now();
         }
         require(world.now() - idleSince < OVERDUE, "has missed its scheduled drill");
-        if (part.node.answers()
-                && world.core.againstDrill(known, part.name).isEmpty()
-                && world.core.isDrillDue(group.drills().orElseThrow(), last, part.node.wall())) {
+        if (participant.node.answers()
+                && world.rules.againstDrill(known, participant.name).isEmpty()
+                && world.rules.isDrillDue(group.drills().orElseThrow(), last, participant.node.wall())) {
             // The adapter notices a change of the mirror that the member has not been told of yet.
-            if (known.mirrors().equals(List.of(part.side.state(group.name(), Group.VOLUME)))) {
-                require(part.side.sync == Sync.REPLICATING, "drills a replica that is " + part.side.sync);
+            if (known.mirrors().equals(List.of(participant.copy.state(group.name(), Group.VOLUME)))) {
+                require(participant.copy.sync == Sync.REPLICATING, "drills a replica that is " + participant.copy.sync);
                 run(group, known);
             }
         }
     }
 
     private void run(GroupDefinition group, GroupViews.Known known) {
-        require(!part.isOpen(), "drills the volume that it serves");
-        Plan plan = world.core.drillPlan(group, NAME, part.name, known.state().claim());
+        require(!participant.isOpen(), "drills the volume that it serves");
+        Plan plan = world.rules.drillPlan(
+                group, NAME, participant.name, known.state().claim());
         for (Step step : plan.steps()) {
             require(isHarmless(step.resource()), "runs " + step.id() + " in a drill");
         }
         require(plan.step("storage.mount." + Group.VOLUME).isPresent(), "drills without mounting the copy");
-        Instant now = part.node.wall();
+        Instant now = participant.node.wall();
         require(
                 last.filter(before -> before.started().getEpochSecond() / 60 == now.getEpochSecond() / 60
                                 && before.started().isBefore(now))
                         .isEmpty(),
                 "repeats a scheduled drill");
-        Drill.Outcome outcome = part.side.broken || world.chance(0.2) ? Drill.Outcome.FAILED : Drill.Outcome.PASSED;
-        last = Optional.of(new Drill(group.name(), part.name, outcome, now, 0, List.of(), List.of()));
+        Drill.Outcome outcome =
+                participant.copy.broken || world.chance(0.2) ? Drill.Outcome.FAILED : Drill.Outcome.PASSED;
+        last = Optional.of(new Drill(group.name(), participant.name, outcome, now, 0, List.of(), List.of()));
         idleSince = world.now();
         world.drills++;
-        world.tell(part.name + " runs a drill: " + outcome);
+        world.log(participant.name + " runs a drill: " + outcome);
         require(
                 DrillRules.findings(group, last).isEmpty() == (outcome == Drill.Outcome.PASSED),
                 "misreports a drill that " + outcome);
@@ -94,7 +99,7 @@ final class Drills {
 
     private void require(boolean holds, String otherwise) {
         if (!holds) {
-            throw new World.Violation("drills", part.name + " " + otherwise);
+            throw new World.Violation("drills", participant.name + " " + otherwise);
         }
     }
 }

@@ -23,7 +23,7 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.model.Terms;
 import sfo.protocol.model.Volume;
 
-/** A group as its clients see it, and what has to hold of it; each appliance has its {@link Part} in it. */
+/** A group as its clients see it, and its invariants. Each appliance has a {@link Participant} for it. */
 final class Group {
     static final String VOLUME = "tank";
 
@@ -31,30 +31,30 @@ final class Group {
     final int number;
     final Mirror mirror;
     final GrantedVotes votes = new GrantedVotes();
-    private final GroupDefinition first;
-    /** The newest that is on any disk; the first one if there is none. */
+    private final GroupDefinition initial;
+    /** The newest definition in any journal, or the initial one if none is stored. */
     private GroupDefinition definition;
 
-    /** Records whose write a client was told is safe. */
+    /** The records whose writes were acknowledged to a client. */
     private final Set<Integer> acknowledged = new TreeSet<>();
 
     private int lastRecord;
     /** When a write last succeeded. */
     long servedAt;
-    /** Why two servers or lost writes are an operator's doing now; empty if they are not. */
+    /** The operator action that currently excuses a split brain or lost writes; empty if there is none. */
     private String excuse = "";
 
     private Group(World world, int number, GroupDefinition definition) {
         this.world = world;
         this.number = number;
-        this.first = definition;
+        this.initial = definition;
         this.definition = definition;
         this.mirror = new Mirror(this);
     }
 
-    // --- which there are
+    // --- creation
 
-    /** Of twenty schedules three have two groups, two have three, so that the stories of the others stay what they are. */
+    /** The number of groups: two in 15% of the schedules, three in 10%, and otherwise one. */
     static int count(long seed) {
         if (seed >= World.FIRST_WITH_SPARES) {
             return 1;
@@ -66,7 +66,10 @@ final class Group {
         };
     }
 
-    /** The first is all appliances', at home on the first; others have other homes and members, each its own terms. */
+    /**
+     * Creates the groups. The first has every member, and appliance a as its home. The others have random homes,
+     * members and quorum settings.
+     */
     static List<Group> all(World world, long seed, int members) {
         List<Group> all = new ArrayList<>();
         GroupDefinition main = definition(0, 0, members, 0, members == 2 || world.spares);
@@ -81,7 +84,7 @@ final class Group {
                 0,
                 world.automatic
                         ? automatic(main, world, seed)
-                        : world.sick
+                        : world.healthFaults
                                 ? automatic(main, world, seed).withAutoFailover(Optional.empty())
                                 : main.on(firstTerms(seed, members))));
         for (int i = 1; i < count(seed); i++) {
@@ -89,7 +92,7 @@ final class Group {
             boolean pair = members == 2 || random.nextBoolean();
             int first = pair ? random.nextInt(members - 1) : 0;
             int count = pair ? 2 : members;
-            // a mirror has two sides; larger groups travel without volumes here
+            // Only pairs get a volume here.
             boolean volume = pair && random.nextInt(4) > 0;
             GroupDefinition group = definition(i, first, count, first + random.nextInt(count), volume);
             boolean votes = world.witness && random.nextBoolean();
@@ -117,10 +120,10 @@ final class Group {
                 .withAutoFailover(Optional.of(AutoFailover.on(world.wall())));
     }
 
-    /** Of ten two with a lease, two with a witness, so that the stories of the others stay what they are. */
+    /** The initial quorum settings: about 20% of the schedules start with a lease, and 10% also with a witness. */
     private static Terms firstTerms(long seed, int members) {
         long kind = Math.floorMod(seed, 10);
-        // else whoever is cut apart from a member that was replaced is an operator's call
+        // Without a lease, a failover by a replaced member in a partition would be excused instead of checked.
         boolean leased = kind == 4 || kind == 6 || (World.changesMembers(seed) && kind % 3 == 0);
         return new Terms(
                 kind == 4 ? List.of(World.name(members)) : List.of(),
@@ -161,11 +164,12 @@ final class Group {
         return definition;
     }
 
-    /** Something was written to a disk, or lost with it. */
+    /** Called after a journal has stored a definition or has been lost. */
     void changed() {
-        definition = parts().flatMap(part -> part.definition().stream())
+        definition = participants()
+                .flatMap(participant -> participant.definition().stream())
                 .max(Comparator.comparingLong(GroupDefinition::version))
-                .orElse(first);
+                .orElse(initial);
     }
 
     String name() {
@@ -176,55 +180,59 @@ final class Group {
         return !definition.volumes().isEmpty();
     }
 
-    /** Whether an appliance may serve it; while members change, the former and the new ones. */
-    boolean isMember(Part part) {
-        return definition.members().contains(part.name)
+    /** Whether the appliance may serve the group. During a membership change, both old and new members may. */
+    boolean isMember(Participant participant) {
+        return definition.members().contains(participant.name)
                 || definition
                         .former()
-                        .filter(terms -> terms.members().contains(part.name))
+                        .filter(terms -> terms.members().contains(participant.name))
                         .isPresent();
     }
 
-    /** Whether its agent says that it can, to the one that serves. */
-    boolean mayJoin(Part part, Part holder) {
-        boolean onlyVotes = world.witness && part.name.equals(world.witnessName);
-        return !onlyVotes && part.node.answers() && world.network.bothWays(Network.LAN, part.number, holder.number);
+    /** Whether the appliance can become a member: it is not the witness, and it responds to the active appliance. */
+    boolean mayJoin(Participant participant, Participant holder) {
+        boolean onlyVotes = world.witness && participant.name.equals(world.witnessName);
+        return !onlyVotes
+                && participant.node.answers()
+                && world.network.bothWays(Network.LAN, participant.number, holder.number);
     }
 
-    /** Those who may serve it or vote, now or later. */
+    /** The number of members, plus the witness even if it does not vote yet. */
     int size() {
         return definition.members().size() + (world.witness ? 1 : 0);
     }
 
-    /** Every appliance's, also of those that have nothing to do with it. */
-    Stream<Part> parts() {
+    /** One participant for each appliance, including those outside the group. */
+    Stream<Participant> participants() {
         return world.nodes.stream().map(this::on);
     }
 
-    Part on(Node node) {
-        return node.parts.get(number);
+    Participant on(Node node) {
+        return node.participants.get(number);
     }
 
-    Part on(String appliance) {
+    Participant on(String appliance) {
         return on(world.node(appliance));
     }
 
-    /** Which group, where there are several. */
-    String of() {
+    /** The group's name for log lines, or an empty string if there is only one group. */
+    String label() {
         return world.groups.size() > 1 ? " " + name() : "";
     }
 
     // --- clients
 
     void clients() {
-        world.later(80 + world.dice(80), this::clients);
+        world.later(80 + world.randomInt(80), this::clients);
         for (Node node : world.nodes) {
-            Part part = on(node);
-            if (part.isOpen() && !node.frozen && world.network.bothWays(Network.LAN, node.number, Network.WITNESS)) {
+            Participant participant = on(node);
+            if (participant.isOpen()
+                    && !node.frozen
+                    && world.network.bothWays(Network.LAN, node.number, Network.PING_TARGET)) {
                 int record = ++lastRecord;
-                boolean written = !part.ailments.failsClients() && mirror.write(part, record);
+                boolean written = !participant.faults.failsClients() && mirror.write(participant, record);
                 servedAt = written ? world.now() : servedAt;
-                if (written && !aloneUnseen(part)) {
+                if (written && !isExemptFromI4(participant)) {
                     acknowledged.add(record);
                 }
             }
@@ -235,39 +243,42 @@ final class Group {
      * I4 exempts the writes that a partitioned appliance acknowledges alone, until its peer has reason to doubt its death.
      * That holds only for a manual failover in a group without the replica vote.
      */
-    private boolean aloneUnseen(Part part) {
+    private boolean isExemptFromI4(Participant participant) {
         return !world.automatic
                 && !world.attended
-                && !part.usesVote()
-                && parts().anyMatch(other -> other != part
-                        && isMember(other)
-                        && (!isToldOf(part, other) || (world.spares && !part.node.answers()))
-                        && (other.holdsDead(part)
-                                || other.awaitsLease()
-                                || (other.node.power
-                                        && world.network.apart(part.number, other.number)
-                                        && world.network.bothWays(Network.LAN, other.number, Network.WITNESS))));
+                && !participant.usesVote()
+                && participants()
+                        .anyMatch(other -> other != participant
+                                && isMember(other)
+                                && (!isRelayed(participant, other) || (world.spares && !participant.node.answers()))
+                                && (other.considersDead(participant)
+                                        || other.awaitsLease()
+                                        || (other.node.power
+                                                && world.network.apart(participant.number, other.number)
+                                                && world.network.bothWays(
+                                                        Network.LAN, other.number, Network.PING_TARGET))));
     }
 
-    /** Whether someone who votes hears that one, and is heard by {@code by}. */
-    boolean isToldOf(Part part, Part by) {
-        return voters().anyMatch(voter -> voter != part && voter != by && voter.hearsOn(part) && by.hearsOn(voter));
+    /** Whether a third voter relays the heartbeats of {@code participant} to {@code by}. */
+    boolean isRelayed(Participant participant, Participant by) {
+        return voters().anyMatch(voter ->
+                voter != participant && voter != by && voter.hearsSteadily(participant) && by.hearsSteadily(voter));
     }
 
     /** Whether too many others hear {@code holder} for {@code claimant} to have a majority. */
-    boolean isOutvoted(Part claimant, Part holder) {
-        long free = voters().filter(voter -> voter == claimant || (voter != holder && !voter.hearsOn(holder)))
+    boolean isOutvoted(Participant claimant, Participant holder) {
+        long free = voters().filter(voter -> voter == claimant || (voter != holder && !voter.hearsSteadily(holder)))
                 .count();
         return free < GroupRules.needed(definition.voters().size());
     }
 
-    private Stream<Part> voters() {
+    private Stream<Participant> voters() {
         return definition.voters().stream().map(this::on);
     }
 
-    // --- what has to hold
+    // --- invariants
 
-    /** Two servers, or what was lost, are from here on what an operator took upon himself. */
+    /** Attributes any split brain or lost write from now on to the operator. */
     void excuse(String why) {
         if (!world.automatic && !world.attended) {
             excuseMistake(why);
@@ -277,7 +288,7 @@ final class Group {
     /** The operator has confirmed a condition that is not true. */
     void excuseMistake(String why) {
         if (excuse.isEmpty()) {
-            world.tell("-- from here on on the operator's word" + of() + ": " + why);
+            world.log("-- from here on on the operator's word" + label() + ": " + why);
             excuse = why;
             world.excused = true;
         }
@@ -287,37 +298,42 @@ final class Group {
         int open = 0;
         int writable = 0;
         for (Node node : world.nodes) {
-            Part part = on(node);
-            open += part.isOpen() ? 1 : 0;
-            // what no frame reaches, nobody writes
-            writable += node.power && part.isMounted() && part.passes() && mirror.keepsWrites(part) ? 1 : 0;
+            Participant participant = on(node);
+            open += participant.isOpen() ? 1 : 0;
+            // Clients cannot write to a volume behind an expired lease.
+            writable += node.power && participant.isMounted() && participant.passes() && mirror.keepsWrites(participant)
+                    ? 1
+                    : 0;
         }
         if (excuse.isEmpty()) {
             if (open > 1) {
-                throw new World.Violation("I1", "two serve" + of() + ": " + those(Part::isOpen));
+                throw new World.Violation("I1", "two serve" + label() + ": " + namesOf(Participant::isOpen));
             }
             if (writable > 1) {
                 throw new World.Violation(
-                        "I1", "the volume" + of() + " is writable on " + those(p -> p.node.power && p.isMounted()));
+                        "I1",
+                        "the volume" + label() + " is writable on " + namesOf(p -> p.node.power && p.isMounted()));
             }
         } else if (open <= 1
                 && writable <= 1
-                && parts().noneMatch(Part::overridesLease)
-                && parts().filter(Part::hasPart).allMatch(Part::agrees)
-                && parts().filter(Part::isOpen)
-                        .allMatch(part -> part == on(anyMember().claim().appliance()))) {
-            world.tell("-- the operator's word" + of() + " has run its course");
+                && participants().noneMatch(Participant::overridesLease)
+                && participants().filter(Participant::isVoter).allMatch(Participant::agrees)
+                && participants()
+                        .filter(Participant::isOpen)
+                        .allMatch(participant ->
+                                participant == on(anyMember().claim().appliance()))) {
+            world.log("-- the operator's word" + label() + " has run its course");
             excuse = "";
             acceptLossAt(on(anyMember().claim().appliance()));
         }
     }
 
-    private Part anyMember() {
+    private Participant anyMember() {
         return on(definition.members().get(0));
     }
 
-    /** Those who go by one version vote by the same terms. */
-    void defined(Part part, GroupDefinition by) {
+    /** I1: definitions with the same version must be equal, so that voters agree on the quorum settings. */
+    void defined(Participant participant, GroupDefinition by) {
         for (Node node : world.nodes) {
             boolean differs = on(node).definition()
                     .filter(d -> d.version() == by.version() && !d.equals(by))
@@ -325,63 +341,72 @@ final class Group {
             if (excuse.isEmpty() && differs) {
                 throw new World.Violation(
                         "I1",
-                        "version " + by.version() + " of the group" + of() + " is another on " + part.name + " and "
-                                + node.name);
+                        "version " + by.version() + " of the group" + label() + " is another on " + participant.name
+                                + " and " + node.name);
             }
         }
     }
 
-    private List<String> those(Predicate<Part> which) {
-        return parts().filter(which).map(part -> part.name).toList();
+    private List<String> namesOf(Predicate<Participant> which) {
+        return participants().filter(which).map(participant -> participant.name).toList();
     }
 
-    /** What is at {@code holder} is what counts from now on. */
-    private void acceptLossAt(Part holder) {
-        acknowledged.retainAll(holder.side.data);
+    /** Stops expecting the acknowledged writes that {@code holder} lacks. */
+    private void acceptLossAt(Participant holder) {
+        acknowledged.retainAll(holder.copy.data);
     }
 
-    /** At the moment in which an interface opens. */
-    void opened(Part part, boolean lossAccepted) {
+    /** Checks I4 and I7 at the moment an interface opens. */
+    void opened(Participant participant, boolean lossAccepted) {
         if (!lossAccepted && excuse.isEmpty()) {
-            checkHeld(part);
+            checkClaimIsCurrent(participant);
         }
         if (!hasVolume()) {
             return;
         }
         if (lossAccepted || !excuse.isEmpty()) {
-            acceptLossAt(part);
-        } else if (!part.side.data.containsAll(acknowledged)) {
+            acceptLossAt(participant);
+        } else if (!participant.copy.data.containsAll(acknowledged)) {
             Set<Integer> lost = new TreeSet<>(acknowledged);
-            lost.removeAll(part.side.data);
+            lost.removeAll(participant.copy.data);
             throw new World.Violation(
-                    "I4", part.name + " opens" + of() + " without " + lost.size() + " acknowledged writes");
+                    "I4", participant.name + " opens" + label() + " without " + lost.size() + " acknowledged writes");
         }
     }
 
-    /** Who opens has learnt whether it still holds the group; whoever takes it over from a dead one can't ask that. */
-    private void checkHeld(Part part) {
-        List<String> better = voters().filter(voter -> voter.claim().outranks(part.claim())
-                        && !voter.claim().appliance().equals(part.name))
+    /**
+     * I7: an appliance must not open under a claim that a quorum knows to be superseded. For a failover, only a strict
+     * majority counts, because the failed appliance cannot be asked.
+     */
+    private void checkClaimIsCurrent(Participant participant) {
+        List<String> better = voters().filter(voter -> voter.claim().outranks(participant.claim())
+                        && !voter.claim().appliance().equals(participant.name))
                 .map(voter -> voter.name + " " + voter.claim().tag())
                 .toList();
         int voters = definition.voters().size();
-        boolean knew = part.takesOver() ? better.size() * 2 > voters : better.size() >= GroupRules.needed(voters);
+        boolean knew =
+                participant.takesOver() ? better.size() * 2 > voters : better.size() >= GroupRules.needed(voters);
         if (knew) {
             throw new World.Violation(
                     "I7",
-                    part.name + " opens" + of() + " by " + part.claim().tag() + ", and others know better: " + better);
+                    participant.name + " opens" + label() + " by "
+                            + participant.claim().tag() + ", and others know better: " + better);
         }
     }
 
-    /** All are running and know one claim, its holder serves, and nothing is under way. */
-    boolean rests() {
-        return parts().filter(Part::hasPart).allMatch(part -> part.node.answers() && part.agrees() && !part.abstains())
-                && those(Part::isOpen).equals(List.of(anyMember().claim().appliance()))
-                && parts().noneMatch(Part::isAdjusting)
+    /** Whether all voters run and agree on the claim, its owner serves, and no operation is in progress. */
+    boolean isSettled() {
+        return participants()
+                        .filter(Participant::isVoter)
+                        .allMatch(participant ->
+                                participant.node.answers() && participant.agrees() && !participant.abstains())
+                && namesOf(Participant::isOpen)
+                        .equals(List.of(anyMember().claim().appliance()))
+                && participants().noneMatch(Participant::isAdjusting)
                 && !lacksRedundancy(on(anyMember().claim().appliance()));
     }
 
-    private boolean lacksRedundancy(Part active) {
+    private boolean lacksRedundancy(Participant active) {
         return active.definition().orElseThrow().members().size() > 2
                 && hasVolume()
                 && active.mirrors()
@@ -389,43 +414,45 @@ final class Group {
                 && !mirror.isRedundant(active);
     }
 
-    /** After all is healed and long enough quiet. */
-    void checkQuiet() {
+    /** Checks the final state, after every fault is repaired and the group has had time to settle. */
+    void checkSettled() {
         Claim claim = anyMember().claim();
-        if (parts().allMatch(part -> part.claim().isNone())) {
-            return; // all have lost their journals
+        if (participants().allMatch(participant -> participant.claim().isNone())) {
+            return; // Every journal was lost.
         }
-        parts().forEach(Part::checkAnswered);
+        participants().forEach(Participant::checkAnswered);
         for (Node node : world.nodes) {
-            Part part = on(node);
-            if (part.needsOperator()) {
-                world.waits = part.waits();
+            Participant participant = on(node);
+            if (participant.needsOperator()) {
+                world.waits = participant.waits();
                 return;
             }
-            if (part.hasPart() && !part.claim().equals(claim)) {
+            if (participant.isVoter() && !participant.claim().equals(claim)) {
                 throw new World.Violation(
                         "I7",
-                        "claims" + of() + " differ: " + claim.tag() + " and "
-                                + part.claim().tag() + " on " + part.name);
+                        "claims" + label() + " differ: " + claim.tag() + " and "
+                                + participant.claim().tag() + " on " + participant.name);
             }
         }
-        List<String> open = those(Part::isOpen);
+        List<String> open = namesOf(Participant::isOpen);
         if (!open.equals(List.of(claim.appliance()))) {
             throw new World.Violation(
                     "I7",
-                    "of claim" + of() + " " + claim.tag() + " those serve: " + open + "; "
-                            + parts().map(p -> p.name + " " + p.standing()).toList());
+                    "of claim" + label() + " " + claim.tag() + " those serve: " + open + "; "
+                            + participants()
+                                    .map(p -> p.name + " " + p.standing())
+                                    .toList());
         }
-        Part active = on(claim.appliance());
+        Participant active = on(claim.appliance());
         boolean agrees = active.abstains()
-                || active.hands.serves(
+                || active.host.serves(
                         active.definition().orElseThrow().interfaces().get(0));
         if (lacksRedundancy(active)) {
-            throw new World.Violation("redundancy", active.name + " does not mirror to its standby" + of());
+            throw new World.Violation("redundancy", active.name + " does not mirror to its standby" + label());
         }
-        parts().forEach(part -> part.hands.units.checkAtRest(part == active));
+        participants().forEach(participant -> participant.host.units.checkAtRest(participant == active));
         if (!agrees) {
-            throw new World.Violation("I2", active.name + " serves another interface than the one defined" + of());
+            throw new World.Violation("I2", active.name + " serves another interface than the one defined" + label());
         }
     }
 }

@@ -16,14 +16,14 @@ import sfo.protocol.model.OtherCopies;
 final class HealthDefects {
     private HealthDefects() {}
 
-    static Core ignoringFaults() {
+    static Rules ignoringFaults() {
         return seeing(input -> input instanceof Input.HealthChecked checked
                 ? new Input.HealthChecked(checked.term(), List.of())
                 : input);
     }
 
-    /** A standalone volume passes for one whose replica is complete. */
-    static Core cedingWithoutProof() {
+    /** Reports a standalone volume as if its replica had every write. */
+    static Rules cedingWithoutProof() {
         return seeing(input -> input instanceof Input.Mirrors own
                 ? new Input.Mirrors(
                         own.states().stream().map(HealthDefects::complete).toList())
@@ -38,8 +38,8 @@ final class HealthDefects {
                         .withCopies(new OtherCopies(true, false, List.of()));
     }
 
-    private static Core seeing(UnaryOperator<Input> change) {
-        return new Core() {
+    private static Rules seeing(UnaryOperator<Input> change) {
+        return new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 return super.member(me, state, memory, now, change.apply(input));

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
-/** What the simulation has shown, written down by a run of it, and read again by the tests. */
+/** Generates the page of simulation results, and parses it for the tests. */
 final class InvariantsPage {
     private static final int SEARCH = 20_000;
     private static final Pattern FOUND = Pattern.compile("\\| `([A-Z_]+)` \\| (\\S+) \\| (\\d+) \\|");
@@ -34,9 +34,8 @@ final class InvariantsPage {
     }
 
     /**
-     * @param before the page as it was: what found a way to break the decisions is tried first
-     * @throws IllegalStateException if a way to break the decisions is not found, or an invariant met no real fault
-     */
+     * @param before the previous page, whose seeds are tried first
+     * @throws IllegalStateException if no seed detects a mutation, or an invariant has no real scenario */
     static String text(long seed, int schedules, Tally tally, RealFaults real, String before) {
         StringBuilder page = new StringBuilder("""
                 # Invariants under random schedules and real faults
@@ -90,8 +89,9 @@ final class InvariantsPage {
                 | Invariant | Meaning | Schedules | Violations | Real scenarios | Faults, at least | Violations |
                 | --- | --- | --- | --- | --- | --- | --- |
                 """.formatted(seed, schedules, RealFaults.FILE, tally));
-        long withBackups =
-                LongStream.range(seed, seed + schedules).filter(World::isWhole).count();
+        long withBackups = LongStream.range(seed, seed + schedules)
+                .filter(World::hasBackups)
+                .count();
         INVARIANTS.forEach((name, what) ->
                 page.append(row(name, what, name.equals("I8") ? withBackups : schedules, real.of(name))));
         page.append("""
@@ -111,11 +111,12 @@ final class InvariantsPage {
                 | Defect | Detected by | Seed |
                 | --- | --- | --- |
                 """);
-        for (Mutation way : Mutation.values()) {
-            Simulation.Result found = first(way, before)
-                    .orElseThrow(() -> new IllegalStateException(way + " is not found by " + SEARCH + " schedules"));
+        for (Mutation mutation : Mutation.values()) {
+            Simulation.Result found = first(mutation, before)
+                    .orElseThrow(
+                            () -> new IllegalStateException(mutation + " is not found by " + SEARCH + " schedules"));
             page.append("| `")
-                    .append(way)
+                    .append(mutation)
                     .append("` | ")
                     .append(found.violation().orElseThrow().invariant)
                     .append(" | ")
@@ -142,23 +143,25 @@ final class InvariantsPage {
                         real.violations());
     }
 
-    private static Optional<Simulation.Result> first(Mutation way, String before) {
-        LongStream known = read(before).stream().filter(f -> f.way() == way).mapToLong(Found::seed);
-        return found(way, known).or(() -> found(way, LongStream.range(way.firstSeed, way.firstSeed + SEARCH)));
+    private static Optional<Simulation.Result> first(Mutation mutation, String before) {
+        LongStream known =
+                read(before).stream().filter(f -> f.mutation() == mutation).mapToLong(Found::seed);
+        return found(mutation, known)
+                .or(() -> found(mutation, LongStream.range(mutation.firstSeed, mutation.firstSeed + SEARCH)));
     }
 
-    private static Optional<Simulation.Result> found(Mutation way, LongStream seeds) {
+    private static Optional<Simulation.Result> found(Mutation mutation, LongStream seeds) {
         return seeds.parallel()
-                .mapToObj(seed -> Simulation.run(way.core, seed))
+                .mapToObj(seed -> Simulation.run(mutation.rules, seed))
                 .filter(result -> result.violation().isPresent())
-                // it is the way that is noticed, not the seed
+                // The seed must pass without the mutation.
                 .filter(result ->
-                        Simulation.run(new Core(), result.seed()).violation().isEmpty())
+                        Simulation.run(new Rules(), result.seed()).violation().isEmpty())
                 .findFirst();
     }
 
-    /** A way to break the decisions, and what the page says of it. */
-    record Found(Mutation way, String invariant, long seed) {}
+    /** A mutation, with the invariant and the seed that detect it. */
+    record Found(Mutation mutation, String invariant, long seed) {}
 
     static List<Found> read(String page) {
         return FOUND.matcher(page)

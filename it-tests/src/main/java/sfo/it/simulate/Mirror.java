@@ -39,277 +39,281 @@ final class Mirror {
         if (!group.hasVolume()) {
             return;
         }
-        List<Part> sides = group.parts()
-                .filter(part -> group.isMember(part) || part.side.role != Role.IDLE)
+        List<Participant> ends = group.participants()
+                .filter(participant -> group.isMember(participant) || participant.copy.role != Role.IDLE)
                 .toList();
-        for (Part primary : sides) {
+        for (Participant primary : ends) {
             if (primary.node.power
                     && !primary.node.frozen
-                    && primary.side.role == Role.PRIMARY
-                    && !primary.ailments.has(Fault.Kind.DAEMON)) {
-                keep(primary, other(primary));
+                    && primary.copy.role == Role.PRIMARY
+                    && !primary.faults.has(Fault.Kind.DAEMON)) {
+                updatePrimary(primary, other(primary));
             }
         }
-        for (Part side : sides) {
-            examine(side);
-            side.replication.noticeChanges();
+        for (Participant participant : ends) {
+            examine(participant);
+            participant.replication.noticeChanges();
         }
     }
 
-    /** By what is known there. */
-    private Part other(Part part) {
-        GroupDefinition known = part.definition().orElseGet(group::definition);
+    /** The other end of the mirror, according to this participant's definition. */
+    private Participant other(Participant participant) {
+        GroupDefinition known = participant.definition().orElseGet(group::definition);
         List<String> members = known.members();
         if (members.size() == 2 && known.replicas().isEmpty()) {
-            return group.on(members.get(members.get(0).equals(part.name) ? 1 : 0));
+            return group.on(members.get(members.get(0).equals(participant.name) ? 1 : 0));
         }
-        // A link stays with its two ends, whatever the definition says meanwhile. Nobody is linked to itself.
-        return !part.side.link.isEmpty() && !part.side.peer.isEmpty()
-                ? group.on(part.side.peer)
-                : known.standbyOf(part.name).map(group::on).orElse(part);
+        // An existing link keeps its peer even if the definition changes. Without a standby, return the participant
+        // itself, which never counts as linked.
+        return !participant.copy.link.isEmpty() && !participant.copy.peer.isEmpty()
+                ? group.on(participant.copy.peer)
+                : known.standbyOf(participant.name).map(group::on).orElse(participant);
     }
 
-    /** Whether it mirrors to its standby, unless only an operator can let that happen. */
-    boolean isRedundant(Part active) {
+    /** Whether the active appliance mirrors to its standby, or needs an operator before it can. */
+    boolean isRedundant(Participant active) {
         GroupDefinition known = active.definition().orElseThrow();
-        Optional<Part> standby = known.standbyOf(active.name).map(group::on);
+        Optional<Participant> standby = known.standbyOf(active.name).map(group::on);
         if (standby.isEmpty()) {
             return known.members().stream()
                     .filter(member -> !member.equals(active.name))
                     .allMatch(
-                            member -> known.maintenance().contains(member) || group.on(member).side.sync == Sync.SOLO);
+                            member -> known.maintenance().contains(member) || group.on(member).copy.sync == Sync.SOLO);
         }
 
-        return standby.get().side.sync == Sync.SOLO || linked(active, standby.get());
+        return standby.get().copy.sync == Sync.SOLO || linked(active, standby.get());
     }
 
-    /** A primary whose own disk fails tells its clients so, and goes on mirroring. */
-    private boolean linked(Part primary, Part secondary) {
-        return !primary.side.link.isEmpty()
-                && primary.side.link.equals(secondary.side.link)
+    /** Whether the link works. A failure of the primary's own disk fails client writes but leaves the link up. */
+    private boolean linked(Participant primary, Participant secondary) {
+        return !primary.copy.link.isEmpty()
+                && primary.copy.link.equals(secondary.copy.link)
                 && secondary.node.power
-                && secondary.side.role == Role.SECONDARY
-                && !secondary.side.broken
+                && secondary.copy.role == Role.SECONDARY
+                && !secondary.copy.broken
                 && world.network.bothWays(Network.STORAGE, primary.number, secondary.number);
     }
 
-    private void keep(Part p, Part s) {
-        boolean mirrors = p.side.sync == Sync.REPLICATING || p.side.sync == Sync.SYNCING;
+    private void updatePrimary(Participant p, Participant s) {
+        boolean mirrors = p.copy.sync == Sync.REPLICATING || p.copy.sync == Sync.SYNCING;
         if (mirrors && (!linked(p, s) || s.node.frozen)) {
             stall(p);
-        } else if (p.side.sync == Sync.SYNCING && world.now() >= copiedAt && !p.side.broken) {
-            s.side.data = new TreeSet<>(p.side.data);
-            p.side.written = false;
-            p.side.is(Sync.REPLICATING, p.node.wall());
+        } else if (p.copy.sync == Sync.SYNCING && world.now() >= copiedAt && !p.copy.broken) {
+            s.copy.data = new TreeSet<>(p.copy.data);
+            p.copy.written = false;
+            p.copy.setSync(Sync.REPLICATING, p.node.wall());
         }
         if (linked(p, s) && !s.node.frozen) {
             stalledSince = -1;
-            p.side.lost = false;
-            p.side.linkLived = p.node.wall();
+            p.copy.lost = false;
+            p.copy.linkAliveAt = p.node.wall();
         }
     }
 
-    private void stall(Part p) {
-        if (p.side.held && p.side.sync == Sync.REPLICATING) {
+    private void stall(Participant p) {
+        if (p.copy.held && p.copy.sync == Sync.REPLICATING) {
             // A reset tells the primary at once. Otherwise it notices within a few seconds.
-            p.side.lost |= p.node.answers() && world.chance(0.2);
+            p.copy.lost |= p.node.answers() && world.chance(0.2);
         } else if (stalledSince < 0) {
             stalledSince = world.now();
             // In the worst case, a reset tells the primary at once.
-            boolean holds = world.automatic && world.core.holdsWrites() && p.side.sync == Sync.REPLICATING;
-            stallEnds =
-                    world.now() + (holds ? Timings.WRITE_HOLD.toMillis() : SHORTEST_STALL + world.dice(STALL_SPREAD));
+            boolean holds = world.automatic && world.rules.holdsWrites() && p.copy.sync == Sync.REPLICATING;
+            stallEnds = world.now()
+                    + (holds ? Timings.WRITE_HOLD.toMillis() : SHORTEST_STALL + world.randomInt(STALL_SPREAD));
         } else if (world.now() >= stallEnds) {
             stalledSince = -1;
-            p.side.link = "";
-            p.side.is(Sync.SOLO, p.node.wall());
+            p.copy.link = "";
+            p.copy.setSync(Sync.SOLO, p.node.wall());
         }
     }
 
-    /** Ends the link on purpose, as soon as it is released. The other side notices by itself. */
-    void end(Part p, Consumer<String> then) {
-        p.side.waiters++;
+    /** Disconnects the primary once its write hold is released. The replica detects that on its own. */
+    void end(Participant p, Consumer<String> then) {
+        p.copy.waiters++;
         awaitRelease(p, world.now() + VOTE_TIMEOUT, then);
     }
 
-    private void awaitRelease(Part p, long deadline, Consumer<String> then) {
-        if (p.side.held && world.now() < deadline) {
+    private void awaitRelease(Participant p, long deadline, Consumer<String> then) {
+        if (p.copy.held && world.now() < deadline) {
             p.node.later(50, () -> awaitRelease(p, deadline, then));
             return;
         }
-        p.side.waiters--;
-        if (p.isPrimary() && !p.side.held) {
-            p.side.link = "";
-            p.side.is(Sync.SOLO, p.node.wall());
+        p.copy.waiters--;
+        if (p.isPrimary() && !p.copy.held) {
+            p.copy.link = "";
+            p.copy.setSync(Sync.SOLO, p.node.wall());
         }
-        then.accept(p.side.held ? "no majority" : "");
+        then.accept(p.copy.held ? "no majority" : "");
     }
 
-    void release(Part p, String link, boolean discardable) {
-        if (p.isPrimary() && p.side.link.equals(link)) {
-            if (p.side.lost) {
-                p.side.link = "";
-                p.side.is(discardable ? Sync.LOST : Sync.SOLO, p.side.linkLived);
+    void release(Participant p, String link, boolean discardable) {
+        if (p.isPrimary() && p.copy.link.equals(link)) {
+            if (p.copy.lost) {
+                p.copy.link = "";
+                p.copy.setSync(discardable ? Sync.LOST : Sync.SOLO, p.copy.linkAliveAt);
             }
-            p.side.release();
+            p.copy.release();
         }
     }
 
     // The adapter's part in the handshake. Each method returns an error, or an empty string.
 
-    String open(Part replica, MirrorMessage.OpenTarget request) {
-        Side side = replica.side;
-        if (side.broken || side.role == Role.PRIMARY || side.claim.outranks(request.claim())) {
+    String open(Participant replica, MirrorMessage.OpenTarget request) {
+        VolumeCopy copy = replica.copy;
+        if (copy.broken || copy.role == Role.PRIMARY || copy.claim.outranks(request.claim())) {
             return "the replica cannot be opened";
         }
-        Part primary = group.on(request.from());
-        if (side.sync == Sync.SOLO
-                && !primary.side.data.containsAll(side.data)
+        Participant primary = group.on(request.from());
+        if (copy.sync == Sync.SOLO
+                && !primary.copy.data.containsAll(copy.data)
                 && !primary.mayDiscard(request.claim())) {
             throw new World.Violation("I4", replica.name + " gives up diverged writes without an operator's consent");
         }
-        boolean inUse = side.role == Role.SECONDARY
-                && side.claim.equals(request.claim())
-                && !side.export.isEmpty()
-                && (side.link.isEmpty() || isConnected(primary, replica));
+        boolean inUse = copy.role == Role.SECONDARY
+                && copy.claim.equals(request.claim())
+                && !copy.export.isEmpty()
+                && (copy.link.isEmpty() || isConnected(primary, replica));
         if (!inUse) {
             close(replica);
-            side.peerComplete = false;
-            side.sync = side.sync == Sync.CLEAN ? Sync.LOST : side.sync;
-            side.role = Role.SECONDARY;
-            side.claim = request.claim();
-            side.offered = Claim.NONE;
-            side.export = world.freshId();
+            copy.peerComplete = false;
+            copy.sync = copy.sync == Sync.CLEAN ? Sync.LOST : copy.sync;
+            copy.role = Role.SECONDARY;
+            copy.claim = request.claim();
+            copy.offered = Claim.NONE;
+            copy.export = world.freshId();
         }
         return "";
     }
 
-    String dial(Part primary, MirrorMessage.TargetOpened opened) {
-        Part replica = group.on(opened.from());
+    String dial(Participant primary, MirrorMessage.TargetOpened opened) {
+        Participant replica = group.on(opened.from());
         if (!isStandalone(primary, opened.claim()) || !reaches(primary, replica, opened.target())) {
             return "no connection to the target";
         }
-        primary.side.connectingTo = opened.target().export();
+        primary.copy.connectingTo = opened.target().export();
         return "";
     }
 
-    String begin(Part replica, MirrorMessage.Begins request) {
-        Side side = replica.side;
-        Part primary = group.on(request.from());
-        if (!side.link.isEmpty()
+    String begin(Participant replica, MirrorMessage.Begins request) {
+        VolumeCopy copy = replica.copy;
+        Participant primary = group.on(request.from());
+        if (!copy.link.isEmpty()
                 || !reaches(primary, replica, request.target())
-                || !primary.side.connectingTo.equals(side.export)) {
+                || !primary.copy.connectingTo.equals(copy.export)) {
             return "the primary is not connected";
         }
-        side.link = side.export;
-        side.peer = primary.name;
-        side.written = false;
-        side.heard = world.now();
-        side.is(Sync.INCONSISTENT, replica.node.wall());
+        copy.link = copy.export;
+        copy.peer = primary.name;
+        copy.written = false;
+        copy.heard = world.now();
+        copy.setSync(Sync.INCONSISTENT, replica.node.wall());
         return "";
     }
 
-    String startResync(Part primary, MirrorMessage.TargetOpened opened) {
+    String startResync(Participant primary, MirrorMessage.TargetOpened opened) {
         if (!isStandalone(primary, opened.claim()) || !reaches(primary, group.on(opened.from()), opened.target())) {
             return "the connection to the target was lost";
         }
-        primary.side.link = opened.target().export();
-        primary.side.peer = opened.from();
-        primary.side.claim = opened.claim();
-        primary.side.held = primary.side.armed;
-        primary.side.is(Sync.SYNCING, primary.node.wall());
+        primary.copy.link = opened.target().export();
+        primary.copy.peer = opened.from();
+        primary.copy.claim = opened.claim();
+        primary.copy.held = primary.copy.armed;
+        primary.copy.setSync(Sync.SYNCING, primary.node.wall());
         stalledSince = -1;
-        copiedAt = world.now() + 200 + world.dice(4_000);
+        copiedAt = world.now() + 200 + world.randomInt(4_000);
         return "";
     }
 
-    String confirm(Part replica, Claim claim, String link) {
-        Side side = replica.side;
-        if (!side.claim.equals(claim) || !side.link.equals(link) || !linked(other(replica), replica)) {
+    String confirm(Participant replica, Claim claim, String link) {
+        VolumeCopy copy = replica.copy;
+        if (!copy.claim.equals(claim) || !copy.link.equals(link) || !linked(other(replica), replica)) {
             return "the replica is not connected on this link";
         }
-        if (side.sync == Sync.INCONSISTENT) {
-            side.is(Sync.REPLICATING, replica.node.wall());
-            side.linkLived = replica.node.wall();
+        if (copy.sync == Sync.INCONSISTENT) {
+            copy.setSync(Sync.REPLICATING, replica.node.wall());
+            copy.linkAliveAt = replica.node.wall();
         }
         return "";
     }
 
-    void close(Part replica) {
-        Side side = replica.side;
-        if (side.role == Role.SECONDARY) {
-            if (side.sync == Sync.REPLICATING) {
-                side.is(Sync.LOST, side.linkLived);
+    void close(Participant replica) {
+        VolumeCopy copy = replica.copy;
+        if (copy.role == Role.SECONDARY) {
+            if (copy.sync == Sync.REPLICATING) {
+                copy.setSync(Sync.LOST, copy.linkAliveAt);
             }
-            side.role = Role.IDLE;
-            side.link = "";
-            side.export = "";
+            copy.role = Role.IDLE;
+            copy.link = "";
+            copy.export = "";
         }
     }
 
-    private static boolean isStandalone(Part primary, Claim claim) {
-        Side side = primary.side;
-        return side.role == Role.PRIMARY
-                && side.sync == Sync.SOLO
-                && (side.claim.equals(claim) || claim.outranks(side.claim))
-                && !side.broken;
+    private static boolean isStandalone(Participant primary, Claim claim) {
+        VolumeCopy copy = primary.copy;
+        return copy.role == Role.PRIMARY
+                && copy.sync == Sync.SOLO
+                && (copy.claim.equals(claim) || claim.outranks(copy.claim))
+                && !copy.broken;
     }
 
-    private boolean reaches(Part primary, Part replica, Target target) {
-        return replica.side.role == Role.SECONDARY
-                && replica.side.export.equals(target.export())
-                && !replica.side.broken
+    private boolean reaches(Participant primary, Participant replica, Target target) {
+        return replica.copy.role == Role.SECONDARY
+                && replica.copy.export.equals(target.export())
+                && !replica.copy.broken
                 && !replica.node.frozen
                 && world.network.bothWays(Network.STORAGE, primary.number, replica.number);
     }
 
-    private boolean isConnected(Part primary, Part replica) {
+    private boolean isConnected(Participant primary, Participant replica) {
         return primary.node.power
-                && !primary.ailments.has(Fault.Kind.DAEMON)
-                && (primary.side.link.equals(replica.side.link) || primary.side.connectingTo.equals(replica.side.link))
+                && !primary.faults.has(Fault.Kind.DAEMON)
+                && (primary.copy.link.equals(replica.copy.link) || primary.copy.connectingTo.equals(replica.copy.link))
                 && world.network.bothWays(Network.STORAGE, primary.number, replica.number);
     }
 
-    /** A secondary notices in its own time that its primary is gone, at the latest when it has been silent for too long. */
-    void examine(Part s) {
-        boolean awaitsPrimary = s.side.link.isEmpty() && !s.side.export.isEmpty();
-        if (s.node.power && s.side.role == Role.SECONDARY && !s.node.frozen && !awaitsPrimary) {
-            boolean gone = s.side.broken || !isConnected(other(s), s);
+    /** Lets a secondary detect the loss of its primary at a random time within the replica timeout. */
+    void examine(Participant s) {
+        boolean awaitsPrimary = s.copy.link.isEmpty() && !s.copy.export.isEmpty();
+        if (s.node.power && s.copy.role == Role.SECONDARY && !s.node.frozen && !awaitsPrimary) {
+            boolean gone = s.copy.broken || !isConnected(other(s), s);
             if (!gone) {
-                s.side.linkLived = s.node.wall();
-                s.side.heard = world.now();
-            } else if (world.chance(0.2) || world.now() - s.side.heard >= Timings.REPLICA_TIMEOUT.toMillis()) {
-                if (s.side.sync == Sync.REPLICATING) {
-                    s.side.is(Sync.LOST, s.side.linkLived);
-                    s.side.link = ""; // The adapter closes the export, also after a handover.
+                s.copy.linkAliveAt = s.node.wall();
+                s.copy.heard = world.now();
+            } else if (world.chance(0.2) || world.now() - s.copy.heard >= Timings.REPLICA_TIMEOUT.toMillis()) {
+                if (s.copy.sync == Sync.REPLICATING) {
+                    s.copy.setSync(Sync.LOST, s.copy.linkAliveAt);
+                    s.copy.link = ""; // The adapter closes the export, also after a handover.
                 }
-                if (s.side.offered.isNone()) {
+                if (s.copy.offered.isNone()) {
                     close(s);
                 }
             }
         }
     }
 
-    /** False while a held link is down, and afterwards if the writes count for nothing and no client can send any. */
-    boolean keepsWrites(Part primary) {
-        Side side = primary.side;
-        boolean holds = side.held && side.sync == Sync.REPLICATING && !linked(primary, other(primary));
-        return !holds && (side.sync != Sync.LOST || primary.isOpen());
+    /**
+     * Whether a write to this primary could persist. It cannot while writes are held for a lost link, or once the copy
+     * is discardable and its interface is closed.
+     */
+    boolean keepsWrites(Participant primary) {
+        VolumeCopy copy = primary.copy;
+        boolean holds = copy.held && copy.sync == Sync.REPLICATING && !linked(primary, other(primary));
+        return !holds && (copy.sync != Sync.LOST || primary.isOpen());
     }
 
-    /** A client's write and flush; whether they are acknowledged. */
-    boolean write(Part part, int record) {
-        Side mine = part.side;
-        if (!group.hasVolume() || mine.broken || mine.role != Role.PRIMARY || !part.isMounted()) {
+    /** Simulates a client's write and flush, and returns whether it is acknowledged. */
+    boolean write(Participant participant, int record) {
+        VolumeCopy mine = participant.copy;
+        if (!group.hasVolume() || mine.broken || mine.role != Role.PRIMARY || !participant.isMounted()) {
             return false;
         }
-        Part s = other(part);
-        boolean both = linked(part, s) && !s.node.frozen;
+        Participant s = other(participant);
+        boolean both = linked(participant, s) && !s.node.frozen;
         switch (mine.sync) {
             case REPLICATING -> {
                 if (both) {
                     mine.data.add(record);
-                    s.side.data.add(record);
+                    s.copy.data.add(record);
                 }
                 return both;
             }
@@ -330,102 +334,105 @@ final class Mirror {
         }
     }
 
-    // --- what steps do
+    // --- plan steps
 
-    /** Empty, or why not. */
-    String promote(Part part, Claim claim) {
-        Side side = part.side;
-        if (side.broken) {
+    /** Returns an error, or an empty string. */
+    String promote(Participant participant, Claim claim) {
+        VolumeCopy copy = participant.copy;
+        if (copy.broken) {
             return "the replica cannot be read: input/output error";
         }
-        if (world.core.volumesGuarded()) {
-            if (side.claim.outranks(claim)) {
-                return "the volume has seen claim " + side.claim.tag();
+        if (world.rules.volumesGuarded()) {
+            if (copy.claim.outranks(claim)) {
+                return "the volume has seen claim " + copy.claim.tag();
             }
-            if (side.sync == Sync.INCONSISTENT) {
+            if (copy.sync == Sync.INCONSISTENT) {
                 return "the replica is inconsistent";
             }
         }
-        side.release();
-        side.peerComplete = false;
-        side.role = Role.PRIMARY;
-        side.claim = claim;
-        side.link = "";
-        side.export = "";
-        side.offered = Claim.NONE;
-        side.is(Sync.SOLO, part.node.wall());
+        copy.release();
+        copy.peerComplete = false;
+        copy.role = Role.PRIMARY;
+        copy.claim = claim;
+        copy.link = "";
+        copy.export = "";
+        copy.offered = Claim.NONE;
+        copy.setSync(Sync.SOLO, participant.node.wall());
         return "";
     }
 
-    /** In order: what is replicating leaves both sides equal. */
-    void demote(Part part, java.util.Map<String, String> before) {
-        Side side = part.side;
+    /** Stops a primary. A clean stop while replicating leaves both replicas identical. */
+    void demote(Participant participant, java.util.Map<String, String> before) {
+        VolumeCopy copy = participant.copy;
         // The real record remembers across a power cut what a volume was before its promotion.
         boolean unused =
-                side.role == Role.IDLE && side.sync == Sync.SOLO && !side.written && !before.containsKey("served");
-        if (side.role != Role.PRIMARY && !unused) {
+                copy.role == Role.IDLE && copy.sync == Sync.SOLO && !copy.written && !before.containsKey("served");
+        if (copy.role != Role.PRIMARY && !unused) {
             return;
         }
-        Part s = other(part);
-        boolean cutOff = part.ailments.has(Fault.Kind.DISK) || part.ailments.has(Fault.Kind.DAEMON);
-        part.ailments.onStopped();
-        if (cutOff && side.sync == Sync.REPLICATING) {
-            side.is(Sync.LOST, side.linkLived);
-            side.peerComplete = true;
-        } else if (side.sync == Sync.REPLICATING && linked(part, s) && !s.node.frozen) {
-            side.is(Sync.CLEAN, part.node.wall());
-            if (s.side.sync == Sync.REPLICATING) {
-                s.side.is(Sync.CLEAN, s.node.wall());
+        Participant s = other(participant);
+        boolean cutOff = participant.faults.has(Fault.Kind.DISK) || participant.faults.has(Fault.Kind.DAEMON);
+        participant.faults.onStopped();
+        if (cutOff && copy.sync == Sync.REPLICATING) {
+            copy.setSync(Sync.LOST, copy.linkAliveAt);
+            copy.peerComplete = true;
+        } else if (copy.sync == Sync.REPLICATING && linked(participant, s) && !s.node.frozen) {
+            copy.setSync(Sync.CLEAN, participant.node.wall());
+            if (s.copy.sync == Sync.REPLICATING) {
+                s.copy.setSync(Sync.CLEAN, s.node.wall());
             }
             close(s);
-        } else if (side.sync == Sync.LOST || (side.sync == Sync.REPLICATING && side.held)) {
-            side.is(Sync.LOST, side.linkLived); // Nothing was acknowledged without the replica.
-        } else if (side.sync == Sync.SOLO && !side.written && before.containsKey("sync")) {
+        } else if (copy.sync == Sync.LOST || (copy.sync == Sync.REPLICATING && copy.held)) {
+            copy.setSync(Sync.LOST, copy.linkAliveAt); // Nothing was acknowledged without the replica.
+        } else if (copy.sync == Sync.SOLO && !copy.written && before.containsKey("sync")) {
             Sync was = Sync.valueOf(before.getOrDefault("sync", "SOLO"));
-            side.sync = was == Sync.REPLICATING ? Sync.LOST : was;
+            copy.sync = was == Sync.REPLICATING ? Sync.LOST : was;
             String since = before.getOrDefault("since", "");
-            side.since = since.isEmpty() ? side.since : java.util.Optional.of(java.time.Instant.parse(since));
-            side.earlier = unused || Boolean.parseBoolean(before.get("earlier"));
+            copy.since = since.isEmpty() ? copy.since : java.util.Optional.of(java.time.Instant.parse(since));
+            copy.earlier = unused || Boolean.parseBoolean(before.get("earlier"));
         } else {
-            side.is(Sync.SOLO, part.node.wall());
+            copy.setSync(Sync.SOLO, participant.node.wall());
         }
-        side.release();
-        side.role = Role.IDLE;
-        side.link = "";
+        copy.release();
+        copy.role = Role.IDLE;
+        copy.link = "";
     }
 
-    /** The giver takes the writes of the holder of {@code offer}: only a mirror that ended in order left both equal. */
-    String offer(Part giver, Claim offer) {
-        boolean equal = giver.side.sync == Sync.CLEAN || giver.side.claim.equals(offer);
-        if ((!equal || giver.ailments.has(Fault.Kind.DISK)) && world.core.volumesGuarded()) {
-            return "the mirror did not end in order: it is " + giver.side.sync;
+    /**
+     * Makes the giver a secondary for the owner of {@code offer}. The mirror must have stopped cleanly, so that both
+     * replicas are identical.
+     */
+    String offer(Participant giver, Claim offer) {
+        boolean equal = giver.copy.sync == Sync.CLEAN || giver.copy.claim.equals(offer);
+        if ((!equal || giver.faults.has(Fault.Kind.DISK)) && world.rules.volumesGuarded()) {
+            return "the mirror did not end in order: it is " + giver.copy.sync;
         }
-        giver.side.offered = offer;
-        giver.side.claim = offer;
-        giver.side.role = Role.SECONDARY;
+        giver.copy.offered = offer;
+        giver.copy.claim = offer;
+        giver.copy.role = Role.SECONDARY;
         return "";
     }
 
-    /** The receiver's mirror, replicating from its first write. */
-    String connect(Part receiver, Claim claim) {
-        Part giver = other(receiver);
+    /** Connects the receiver of a handover to the giver, without a resync. */
+    String connect(Participant receiver, Claim claim) {
+        Participant giver = other(receiver);
         if (!giver.node.power
                 || giver.node.frozen
-                || giver.side.broken
-                || receiver.side.broken
-                || !giver.side.offered.equals(claim)
+                || giver.copy.broken
+                || receiver.copy.broken
+                || !giver.copy.offered.equals(claim)
                 || !world.network.bothWays(Network.STORAGE, receiver.number, giver.number)) {
             return "no connection to the target";
         }
         String link = world.freshId();
-        receiver.side.link = link;
-        giver.side.link = link;
-        receiver.side.peer = giver.name;
-        giver.side.peer = receiver.name;
-        receiver.side.written = false;
-        receiver.side.held = receiver.side.armed;
-        receiver.side.is(Sync.REPLICATING, receiver.node.wall());
-        giver.side.is(Sync.REPLICATING, giver.node.wall());
+        receiver.copy.link = link;
+        giver.copy.link = link;
+        receiver.copy.peer = giver.name;
+        giver.copy.peer = receiver.name;
+        receiver.copy.written = false;
+        receiver.copy.held = receiver.copy.armed;
+        receiver.copy.setSync(Sync.REPLICATING, receiver.node.wall());
+        giver.copy.setSync(Sync.REPLICATING, giver.node.wall());
         stalledSince = -1;
         return "";
     }

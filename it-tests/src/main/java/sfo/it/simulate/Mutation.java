@@ -75,10 +75,10 @@ import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** Ways to break the decisions, one at a time: the simulation has to notice each. */
+/** Deliberate defects in the rules. The simulation must detect each one. */
 enum Mutation {
-    /** claims without waiting for a majority's acknowledgements */
-    SKIP_THE_VOTES(new Core() {
+    /** Claims without waiting for a majority's acknowledgements. */
+    SKIP_THE_VOTES(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision decision = super.member(me, state, memory, now, input);
@@ -88,7 +88,7 @@ enum Mutation {
                         .map(Operation::stage)
                         .filter(FailoverState.Voting.class::isInstance)
                         .map(FailoverState.Voting.class::cast)
-                        // a word of the dead one would be a sign of life
+                        // A vote from the failed appliance would show that it is alive.
                         .filter(stage -> !stage.takeover().assessment().from().equals(other))
                         .map(stage -> stage.ballot().claim());
                 if (claim.isPresent()) {
@@ -101,8 +101,8 @@ enum Mutation {
             return decision;
         }
     }),
-    /** takes over without claiming the group */
-    SKIP_THE_CLAIM(new Core() {
+    /** Takes over without claiming the group. */
+    SKIP_THE_CLAIM(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
@@ -114,15 +114,15 @@ enum Mutation {
             return new Decision(d.memory(), events, d.effects());
         }
     }),
-    /** takes what the cluster calls unreachable for dead */
-    TRUST_UNREACHABLE(new Core() {
+    /** Treats an unreachable appliance as dead. */
+    TRUST_UNREACHABLE(new Rules() {
         @Override
         DossierView judge(String appliance, List<EvidenceView> told, List<Probe> probes, List<Probe> witnesses) {
             return new DossierView(appliance, "DEAD", List.of());
         }
     }),
-    /** counts silence on a channel that could reach nothing */
-    COUNT_A_CHANNEL_THAT_REACHES_NOTHING(new Core() {
+    /** Counts silence on a channel that could reach nothing. */
+    COUNT_A_CHANNEL_THAT_REACHES_NOTHING(new Rules() {
         @Override
         DossierView judge(String appliance, List<EvidenceView> told, List<Probe> probes, List<Probe> witnesses) {
             return super.judge(
@@ -134,13 +134,13 @@ enum Mutation {
                             .toList());
         }
     }),
-    ACT_BEFORE_THE_JOURNAL(new Core() {
+    ACT_BEFORE_THE_JOURNAL(new Rules() {
         @Override
         boolean storesFirst() {
             return false;
         }
     }),
-    FORGET_A_PRE_IMAGE(new Core() {
+    FORGET_A_PRE_IMAGE(new Rules() {
         @Override
         SagaDecision saga(SagaState state, SagaInput input, boolean mayOpen, boolean released, Instant now) {
             if (input instanceof SagaInput.CheckpointTaken c) {
@@ -151,8 +151,8 @@ enum Mutation {
             return super.saga(state, input, mayOpen, released, now);
         }
     }),
-    /** promotes a replica in the middle of a resync */
-    PROMOTE_IN_MID_RESYNC(new Core() {
+    /** Promotes a replica in the middle of a resync. */
+    PROMOTE_IN_MID_RESYNC(new Rules() {
         @Override
         List<Reason> readiness(ReadinessRules.Input in) {
             return without(super.readiness(in), "MIRROR-UNFIT");
@@ -163,15 +163,15 @@ enum Mutation {
             return false;
         }
     }),
-    /** promotes a replica that may be behind, and tells nobody */
-    PROMOTE_WHAT_IS_BEHIND(new Core() {
+    /** Promotes a replica that may be behind, without a warning. */
+    PROMOTE_WHAT_IS_BEHIND(new Rules() {
         @Override
         List<Reason> readiness(ReadinessRules.Input in) {
             return without(super.readiness(in), "MIRROR-BEHIND");
         }
     }),
-    /** takes a primary of which nothing was heard for dead since then, as this product once did */
-    TAKE_SILENCE_FOR_DEATH(new Core() {
+    /** Assumes that a primary died when it was last heard. */
+    TAKE_SILENCE_FOR_DEATH(new Rules() {
         @Override
         List<Reason> readiness(ReadinessRules.Input in) {
             return super.readiness(new ReadinessRules.Input(
@@ -188,8 +188,8 @@ enum Mutation {
                     in.startedAtBoot()));
         }
     }),
-    /** takes a replica that was once taken down in order for equal, whoever served since, as this product once did */
-    TRUST_AN_OLD_ORDERLY_END(World.FIRST_WITH_MOVES, new Core() {
+    /** Treats a cleanly stopped replica as up to date, even if another appliance has served since. */
+    TRUST_AN_OLD_ORDERLY_END(World.FIRST_WITH_MOVES, new Rules() {
         @Override
         List<Reason> readiness(ReadinessRules.Input in) {
             return in.mirrors().values().stream().allMatch(state -> state.sync() == Sync.CLEAN)
@@ -197,8 +197,8 @@ enum Mutation {
                     : super.readiness(in);
         }
     }),
-    /** serves after a boot without asking anybody */
-    ACTIVATE_AT_BOOT(new Core() {
+    /** Serves after a boot without confirming its claim. */
+    ACTIVATE_AT_BOOT(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision decision = super.member(me, state, memory, now, input);
@@ -213,14 +213,14 @@ enum Mutation {
             return then(decision, resumed);
         }
     }),
-    /** hands over whatever the returning appliance has */
-    UNDO_WITHOUT_RESYNC(new Core() {
+    /** Hands over without waiting for the home's replica to resync. */
+    UNDO_WITHOUT_RESYNC(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Input blind = input instanceof Input.Mirrors m ? new Input.Mirrors(replicating(m.states())) : input;
             if (input instanceof Input.Received h && h.message() instanceof Beat b) {
                 List<MirrorState> same = b.serving() ? b.mirrors() : replicating(b.mirrors());
-                blind = new Input.Received(saying(b, same, b.heard()));
+                blind = new Input.Received(copyBeat(b, same, b.heard()));
             }
             return super.member(me, state, memory, now, blind);
         }
@@ -245,8 +245,8 @@ enum Mutation {
                     .toList();
         }
     }),
-    /** a failover that was rolled back keeps the claim */
-    LET_A_ROLLED_BACK_CLAIM_STAND(new Core() {
+    /** Keeps the claim after a failover is rolled back. */
+    LET_A_ROLLED_BACK_CLAIM_STAND(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
@@ -260,8 +260,8 @@ enum Mutation {
             return new Decision(d.memory(), events, d.effects());
         }
     }),
-    /** takes a failover that died as its address opened for one to which no client ever wrote */
-    FORGET_THAT_IT_MAY_HAVE_BEEN_OPEN(new Core() {
+    /** Assumes that no client wrote during a failover that crashed as its address opened. */
+    FORGET_THAT_IT_MAY_HAVE_BEEN_OPEN(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             return super.member(
@@ -292,8 +292,8 @@ enum Mutation {
                     List.of());
         }
     }),
-    /** of two claims of one generation takes the one that sorts higher */
-    RESOLVE_A_TIE(new Core() {
+    /** Breaks a tie between claims of the same generation by their sort order. */
+    RESOLVE_A_TIE(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             if (input instanceof Input.Received h
@@ -306,14 +306,14 @@ enum Mutation {
             return super.member(me, state, memory, now, input);
         }
     }),
-    OPEN_AFTER_THE_PERMIT_RAN_OUT(new Core() {
+    OPEN_AFTER_THE_PERMIT_RAN_OUT(new Rules() {
         @Override
         boolean mayOpen(OptionalLong until, long nanos) {
             return true;
         }
     }),
-    /** takes a permit back as soon as it is given */
-    TAKE_BACK_TOO_SOON(new Core() {
+    /** Takes a permit back as soon as it is given. */
+    TAKE_BACK_TOO_SOON(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             if (!(input instanceof Input.Tick && memory.giver().state() instanceof GiverState.Permitted permitted)) {
@@ -331,23 +331,24 @@ enum Mutation {
                     new Input.ReceiverProbed(permitted.offer().claim(), true));
         }
     }),
-    /** acknowledges whatever claim is proposed, however low */
-    SKIP_THE_GENERATION_CHECK(new Core() {
+    /** Acknowledges whatever claim is proposed, however low. */
+    SKIP_THE_GENERATION_CHECK(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
-            List<MemberEffect> acts = d.effects().stream()
-                    .map(act -> act instanceof MemberEffect.Send s && s.message() instanceof GroupMessage.Acknowledge a
+            List<MemberEffect> effects = d.effects().stream()
+                    .map(effect -> effect instanceof MemberEffect.Send s
+                                    && s.message() instanceof GroupMessage.Acknowledge a
                             ? new MemberEffect.Send(
                                     s.to(),
                                     new GroupMessage.Acknowledge(a.from(), a.group(), a.proposed(), a.proposed()))
-                            : act)
+                            : effect)
                     .toList();
-            return new Decision(d.memory(), d.events(), acts);
+            return new Decision(d.memory(), d.events(), effects);
         }
     }),
-    /** renews its lease without the word of a voter */
-    RENEW_THE_LEASE_UNCONFIRMED(new Core() {
+    /** Renews its lease without confirmation from the voters. */
+    RENEW_THE_LEASE_UNCONFIRMED(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
@@ -356,44 +357,44 @@ enum Mutation {
             if (!serves || !(input instanceof Input.Tick)) {
                 return d;
             }
-            List<MemberEffect> acts = new ArrayList<>(d.effects());
-            acts.add(new MemberEffect.PassUntil(state.definition().get(), now.nanos() + 5_000_000_000L));
-            return new Decision(d.memory(), d.events(), acts);
+            List<MemberEffect> effects = new ArrayList<>(d.effects());
+            effects.add(new MemberEffect.PassUntil(state.definition().get(), now.nanos() + 5_000_000_000L));
+            return new Decision(d.memory(), d.events(), effects);
         }
     }),
-    /** votes for a claimant that is only cut off from the holder, which this one hears */
-    VOTE_AGAINST_ONE_THAT_IS_HEARD(new Core() {
+    /** Votes for a candidate while still hearing the active appliance. */
+    VOTE_AGAINST_ONE_THAT_IS_HEARD(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Map<String, Long> earlier = new HashMap<>(memory.lease().activeHeardAt());
             if (input instanceof Input.Received h && h.message() instanceof GroupMessage.Propose) {
                 earlier.replaceAll((holder, heard) -> heard - Timings.SILENT.toNanos());
             }
-            return super.member(me, state, holdersHeard(memory, earlier), now, input);
+            return super.member(me, state, withActiveHeardAt(memory, earlier), now, input);
         }
     }),
-    /** takes one for dead that others hear on */
-    IGNORE_WHAT_OTHERS_TELL(World.FIRST_WITH_SPARES, new Core() {
+    /** Treats an appliance as dead although other voters still hear it. */
+    IGNORE_WHAT_OTHERS_TELL(World.FIRST_WITH_SPARES, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Input alone = input;
             if (input instanceof Input.Received h && h.message() instanceof Beat b) {
                 Map<String, String> ofThis = new HashMap<>(b.heard());
                 ofThis.keySet().retainAll(List.of(me.self()));
-                alone = new Input.Received(saying(b, b.mirrors(), ofThis));
+                alone = new Input.Received(copyBeat(b, b.mirrors(), ofThis));
             }
             return super.member(me, state, memory, now, alone);
         }
     }),
-    /** claims before the lease of the one that it takes over from must have run out */
-    CLAIM_DURING_THE_LEASE(new Core() {
+    /** Claims the group before the previous owner's lease has expired. */
+    CLAIM_DURING_THE_LEASE(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            return super.member(me, state, holdersHeard(memory, Map.of()), now, input);
+            return super.member(me, state, withActiveHeardAt(memory, Map.of()), now, input);
         }
     }),
-    /** a holder that hears of a higher claim serves on */
-    NEVER_RELEASE(new Core() {
+    /** Keeps serving after learning of a higher claim. */
+    NEVER_RELEASE(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
@@ -401,7 +402,7 @@ enum Mutation {
                     .anyMatch(e -> e instanceof GroupEvent.OperationReopened r
                             && r.why().contains("is now claimed by"));
             Predicate<MemberEffect> releases =
-                    act -> act instanceof MemberEffect.Saga s && s.order() instanceof SagaInput.Release;
+                    effect -> effect instanceof MemberEffect.Saga s && s.order() instanceof SagaInput.Release;
             return reopens
                     ? new Decision(
                             d.memory(),
@@ -412,8 +413,8 @@ enum Mutation {
                     : d;
         }
     }),
-    /** numbers what it makes of a group one higher than what it knew, under whatever claim */
-    COUNT_VERSIONS_WITHOUT_THE_CLAIM(new Core() {
+    /** Increments the definition version without regard to the claim's generation. */
+    COUNT_VERSIONS_WITHOUT_THE_CLAIM(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
@@ -426,25 +427,25 @@ enum Mutation {
             return new Decision(d.memory(), events, d.effects());
         }
     }),
-    /** acknowledges a claim that it has only heard of, as one for which it voted: the lease confirmed by it may run still */
-    VOTE_FOR_WHAT_IS_HEARD_OF(new Core() {
+    /** Grants a vote for a claim that it has only heard of, although a lease that it confirmed may still be running. */
+    VOTE_FOR_WHAT_IS_HEARD_OF(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
             Claim known = after(state, d.events()).claim();
-            List<MemberEffect> acts = d.effects().stream()
-                    .map(act -> act instanceof MemberEffect.Send s
+            List<MemberEffect> effects = d.effects().stream()
+                    .map(effect -> effect instanceof MemberEffect.Send s
                                     && s.message() instanceof GroupMessage.Acknowledge a
                                     && a.proposed().equals(known)
                             ? new MemberEffect.Send(
                                     s.to(), new GroupMessage.Acknowledge(a.from(), a.group(), known, known))
-                            : act)
+                            : effect)
                     .toList();
-            return new Decision(d.memory(), d.events(), acts);
+            return new Decision(d.memory(), d.events(), effects);
         }
     }),
-    /** votes, and confirms, though it may have forgotten claims */
-    LET_AN_AMNESIAC_VOTE(new Core() {
+    /** Votes and confirms claims after losing its journal. */
+    LET_AN_AMNESIAC_VOTE(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
@@ -456,8 +457,8 @@ enum Mutation {
             return new Decision(d.memory(), events, d.effects());
         }
     }),
-    /** who votes, who may serve, and the lease, change as soon as the holder knows of it: the former ones have no say */
-    FORGET_THE_FORMER_TERMS(new Core() {
+    /** Changes the voters, members or lease without a majority of the former voters. */
+    FORGET_THE_FORMER_TERMS(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
@@ -473,8 +474,8 @@ enum Mutation {
             return new Decision(d.memory(), events, d.effects());
         }
     }),
-    /** keeps and uses a config backup whatever checksum and signature say */
-    LET_A_BAD_BACKUP_REPLACE_A_GOOD_ONE(new Core() {
+    /** Accepts a config backup with a wrong checksum or signature. */
+    LET_A_BAD_BACKUP_REPLACE_A_GOOD_ONE(new Rules() {
         @Override
         Inventory content(BackupHeader header, String payload, Optional<String> sealFault) throws BadBackup {
             BackupHeader suits = new BackupHeader(
@@ -490,8 +491,8 @@ enum Mutation {
             return super.content(suits, payload, Optional.empty());
         }
     }),
-    /** goes by the oldest config backup that holds the group */
-    ACCEPT_A_STALE_BACKUP(new Core() {
+    /** Uses the oldest config backup that contains the group. */
+    ACCEPT_A_STALE_BACKUP(new Rules() {
         @Override
         BackupRules.Choice choose(
                 String appliance, String group, Collection<BackupRules.Kept> kept, Instant now, Duration oldAfter) {
@@ -503,16 +504,16 @@ enum Mutation {
             return super.choose(appliance, group, oldest.isEmpty() ? kept : oldest, now, oldAfter);
         }
     }),
-    /** leaves a group out of its config backups while it waits or fails to serve it, as this product once did */
-    BACK_UP_ONLY_WHAT_IS_SERVED(new Core() {
+    /** Omits a group from its config backups while it owns the group but does not serve it. */
+    BACK_UP_ONLY_WHAT_IS_SERVED(new Rules() {
         @Override
         Optional<GroupDefinition> held(GroupState state, Member me) {
             return super.held(state, me)
                     .filter(d -> GroupRules.standing(state, me.self(), me.boot()) == Standing.HOLDS);
         }
     }),
-    /** lets a spare take over from its older copy as if it were the standby */
-    TRUST_A_SPARE(World.FIRST_WITH_SPARES, new Core() {
+    /** Lets a spare take over from its older copy as if it were the standby. */
+    TRUST_A_SPARE(World.FIRST_WITH_SPARES, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             boolean failsOver = input instanceof Input.Assessed
@@ -533,8 +534,8 @@ enum Mutation {
                     me, failsOver ? seeing(state, standby, state.autoStop()) : state, memory, now, trusting);
         }
     }),
-    /** ends the mirror to the old standby before a majority knows of the new one */
-    DROP_THE_STANDBY_EARLY(World.FIRST_WITH_SPARES, new Core() {
+    /** Ends the mirror to the old standby before a majority knows of the new one. */
+    DROP_THE_STANDBY_EARLY(World.FIRST_WITH_SPARES, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
@@ -558,8 +559,8 @@ enum Mutation {
                                     .toList()));
         }
     }),
-    /** chooses no new standby after a failover */
-    LEAVE_THE_SPARES_IDLE(World.FIRST_WITH_SPARES, new Core() {
+    /** Chooses no new standby after a failover. */
+    LEAVE_THE_SPARES_IDLE(World.FIRST_WITH_SPARES, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             UnaryOperator<GroupDefinition> nobody = d -> d.members().stream()
@@ -573,15 +574,15 @@ enum Mutation {
                     input);
         }
     }),
-    /** fails over automatically from a primary that goes on alone at once */
-    AUTOMATE_WITHOUT_THE_HOLD(World.FIRST_AUTOMATIC + World.WITH_TIMING_RULE, new Core() {
+    /** Fails over automatically from a primary that continues standalone without holding writes. */
+    AUTOMATE_WITHOUT_THE_HOLD(World.FIRST_AUTOMATIC + World.WITH_TIMING_RULE, new Rules() {
         @Override
         boolean holdsWrites() {
             return false;
         }
     }),
-    /** resumes without waiting for the write hold */
-    RESUME_WITHOUT_THE_HOLD(World.FIRST_INTERRUPTED + World.WITH_TIMING_RULE, new Core() {
+    /** Resumes without waiting for the write hold. */
+    RESUME_WITHOUT_THE_HOLD(World.FIRST_INTERRUPTED + World.WITH_TIMING_RULE, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             boolean failedHandOver = input instanceof Input.SagaEnded ended
@@ -592,8 +593,8 @@ enum Mutation {
                     me, failedHandOver ? seeing(state, manual, state.autoStop()) : state, memory, now, input);
         }
     }),
-    /** fails over automatically however long fencing took */
-    AUTOMATE_AFTER_A_SLOW_FENCE(World.FIRST_INTERRUPTED + World.WITH_TIMING_RULE, new Core() {
+    /** Fails over automatically however long fencing took. */
+    AUTOMATE_AFTER_A_SLOW_FENCE(World.FIRST_INTERRUPTED + World.WITH_TIMING_RULE, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             boolean vote = input instanceof Input.Received heard && heard.message() instanceof GroupMessage.Acknowledge;
@@ -612,8 +613,8 @@ enum Mutation {
                     me, state, with(memory, memory.replicas(), memory.lease(), memory.giver(), early), now, input);
         }
     }),
-    /** fails over automatically during maintenance */
-    AUTOMATE_IN_MAINTENANCE(World.FIRST_AUTOMATIC, new Core() {
+    /** Fails over automatically during maintenance. */
+    AUTOMATE_IN_MAINTENANCE(World.FIRST_AUTOMATIC, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             UnaryOperator<GroupDefinition> none = d -> d.members().stream()
@@ -624,29 +625,29 @@ enum Mutation {
             return super.member(me, standsBy ? seeing(state, none, state.autoStop()) : state, memory, now, input);
         }
     }),
-    /** repeats an automatic failover that failed */
-    AUTOMATE_AGAIN_AFTER_A_FAILURE(World.FIRST_AUTOMATIC, new Core() {
+    /** Repeats an automatic failover that failed. */
+    AUTOMATE_AGAIN_AFTER_A_FAILURE(World.FIRST_AUTOMATIC, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             return super.member(me, seeing(state, d -> d, Optional.empty()), memory, now, input);
         }
     }),
-    /** starts the units without waiting for the mounts */
+    /** Starts the units without waiting for the mounts. */
     START_UNITS_BEFORE_THE_MOUNTS(
             World.FIRST_WITH_UNITS_AND_DRILLS,
             notWaiting(step -> step.resource() instanceof Resource.SystemdUnit, "storage.")),
-    /** opens the address without waiting for the units */
+    /** Opens the address without waiting for the units. */
     OPEN_BEFORE_THE_UNITS(
             World.FIRST_WITH_UNITS_AND_DRILLS, notWaiting(step -> step.phase() == Phase.OPEN, "servers.unit.")),
-    /** runs a drill whatever the state of the replica */
-    DRILL_AN_OLD_REPLICA(World.FIRST_WITH_UNITS_AND_DRILLS, new Core() {
+    /** Runs a drill whatever the state of the replica. */
+    DRILL_AN_OLD_REPLICA(World.FIRST_WITH_UNITS_AND_DRILLS, new Rules() {
         @Override
         List<Reason> againstDrill(GroupViews.Known known, String self) {
             return DrillRules.isStandby(known.state(), self) ? List.of() : super.againstDrill(known, self);
         }
     }),
-    /** runs every step of the failover in a drill */
-    DRILL_THE_WHOLE_PLAN(World.FIRST_WITH_UNITS_AND_DRILLS, new Core() {
+    /** Runs every step of the failover in a drill. */
+    DRILL_THE_WHOLE_PLAN(World.FIRST_WITH_UNITS_AND_DRILLS, new Rules() {
         @Override
         Plan drillPlan(GroupDefinition group, String name, String self, Claim claim) {
             return Planner.plan(new Planner.Input(
@@ -660,23 +661,23 @@ enum Mutation {
                     Optional.empty()));
         }
     }),
-    /** takes a drill for due again after it has run */
-    FORGET_THE_LAST_DRILL(World.FIRST_WITH_UNITS_AND_DRILLS, new Core() {
+    /** Considers a drill due again right after it has run. */
+    FORGET_THE_LAST_DRILL(World.FIRST_WITH_UNITS_AND_DRILLS, new Rules() {
         @Override
         boolean isDrillDue(DrillSchedule schedule, Optional<Drill> last, Instant now) {
             return super.isDrillDue(schedule, Optional.empty(), now);
         }
     }),
-    /** runs no drill until the clock has passed the last one, which a wrong clock may have dated */
-    WAIT_FOR_A_DRILL_IN_THE_FUTURE(World.FIRST_WITH_UNITS_AND_DRILLS, new Core() {
+    /** Runs no drill while the last one is dated in the future. */
+    WAIT_FOR_A_DRILL_IN_THE_FUTURE(World.FIRST_WITH_UNITS_AND_DRILLS, new Rules() {
         @Override
         boolean isDrillDue(DrillSchedule schedule, Optional<Drill> last, Instant now) {
             return last.filter(drill -> drill.started().isAfter(now)).isEmpty()
                     && super.isDrillDue(schedule, last, now);
         }
     }),
-    /** trusts the wall clock for the time since replication stopped */
-    TRUST_A_CLOCK_THAT_WAS_SET_BACK(World.FIRST_AUTOMATIC + World.WITH_TIMING_RULE, new Core() {
+    /** Trusts the wall clock for the time since replication stopped. */
+    TRUST_A_CLOCK_THAT_WAS_SET_BACK(World.FIRST_AUTOMATIC + World.WITH_TIMING_RULE, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             ReplicaMemory undated = new ReplicaMemory(
@@ -687,8 +688,8 @@ enum Mutation {
             return super.member(me, state, forgetful, now, input);
         }
     }),
-    /** takes a group back from a silent receiver without considering what it wrote alone */
-    TAKE_BACK_DESPITE_A_LOST_MIRROR(World.FIRST_INTERRUPTED + World.WITH_TIMING_RULE, new Core() {
+    /** Takes a group back from a silent receiver without considering what it wrote alone. */
+    TAKE_BACK_DESPITE_A_LOST_MIRROR(World.FIRST_INTERRUPTED + World.WITH_TIMING_RULE, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Memory seen = input instanceof Input.ReceiverProbed
@@ -698,8 +699,8 @@ enum Mutation {
             return super.member(me, state, seen, now, input);
         }
     }),
-    /** opens a replica with diverged writes although no operator agreed to discard them */
-    OVERWRITE_DIVERGED_WRITES(new Core() {
+    /** Opens a replica with diverged writes although no operator agreed to discard them. */
+    OVERWRITE_DIVERGED_WRITES(new Rules() {
         @Override
         ReplicationMachine.Result replication(String self, String group, ReplicationMemory memory, MirrorInput input) {
             MirrorInput forced =
@@ -710,8 +711,8 @@ enum Mutation {
             return super.replication(self, group, memory, forced);
         }
     }),
-    /** tells the standby that its replica is up to date while the resync still runs */
-    CONFIRM_DURING_THE_RESYNC(new Core() {
+    /** Tells the standby that its replica is up to date while the resync still runs. */
+    CONFIRM_DURING_THE_RESYNC(new Rules() {
         @Override
         ReplicationMachine.Result replication(String self, String group, ReplicationMemory memory, MirrorInput input) {
             ReplicationMachine.Result result = super.replication(self, group, memory, input);
@@ -729,8 +730,8 @@ enum Mutation {
             return new ReplicationMachine.Result(result.memory(), effects, result.unsettled());
         }
     }),
-    /** starts the resync before the standby has marked its replica as inconsistent */
-    RESYNC_WITHOUT_MARKING_THE_REPLICA(World.FIRST_WITH_SPARES, new Core() {
+    /** Starts the resync before the standby has marked its replica as inconsistent. */
+    RESYNC_WITHOUT_MARKING_THE_REPLICA(World.FIRST_WITH_SPARES, new Rules() {
         @Override
         ReplicationMachine.Result replication(String self, String group, ReplicationMemory memory, MirrorInput input) {
             MirrorInput skipped =
@@ -740,51 +741,51 @@ enum Mutation {
             return super.replication(self, group, memory, skipped);
         }
     }),
-    /** never asks again for a replica that did not open */
-    OPEN_THE_REPLICA_ONLY_ONCE(World.FIRST_WITH_SPARES, new Core() {
+    /** Never asks again for a replica that did not open. */
+    OPEN_THE_REPLICA_ONLY_ONCE(World.FIRST_WITH_SPARES, new Rules() {
         @Override
         ReplicationMachine.Result replication(String self, String group, ReplicationMemory memory, MirrorInput input) {
             ReplicationMachine.Result result = super.replication(self, group, memory, input);
             return new ReplicationMachine.Result(result.memory(), result.effects(), false);
         }
     }),
-    /** acknowledges writes without the replica before a majority has recorded it as outdated */
+    /** Acknowledges writes without the replica before a majority has recorded it as outdated. */
     ACKNOWLEDGE_BEFORE_THE_MAJORITY(World.FIRST_AUTOMATIC, VoteDefects.releasingEarly()),
-    /** records the replica as current before it is synchronous */
+    /** Records the replica as current before it is synchronous. */
     CLEAR_THE_RECORD_EARLY(World.FIRST_AUTOMATIC, VoteDefects.clearingEarly()),
-    /** elects a standby that a voter has recorded as outdated */
+    /** Elects a standby that a voter has recorded as outdated. */
     IGNORE_THE_RECORD_OF_A_VOTER(World.FIRST_AUTOMATIC, VoteDefects.ignoringRecords(GroupMessage.Propose.Basis.RECORD)),
-    /** counts the refusal of an earlier proposal as a vote for the claim that the voter has only heard of */
+    /** Counts the refusal of an earlier proposal as a vote for the claim that the voter has only heard of. */
     COUNT_A_REFUSAL(World.FIRST_WITH_DELAYED_VOTES, VoteDefects.ignoringWhatWasProposed()),
-    /** still needs a majority for the lease after an override */
+    /** Still needs a majority for the lease after an override. */
     KEEP_THE_LEASE_AFTER_AN_OVERRIDE(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.keepingTheLeaseAfterAnOverride()),
-    /** passes a check although a failover would find no majority */
+    /** Passes a check although a failover would find no majority. */
     CHECK_WITHOUT_THE_VOTERS(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.checkingWithoutTheVoters()),
-    /** moves a group to a member whose lease no majority can renew */
+    /** Moves a group to a member whose lease no majority can renew. */
     MOVE_WITHOUT_A_MAJORITY(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.handingOverWithoutAMajority()),
-    /** cedes a group to a standby that lacks writes */
-    CEDE_WITHOUT_PROOF(World.FIRST_WITH_AILMENTS, HealthDefects.cedingWithoutProof()),
-    /** neither repairs a fault nor hands over for it */
-    IGNORE_THE_HEALTH_PROBES(World.FIRST_WITH_AILMENTS, HealthDefects.ignoringFaults());
+    /** Cedes a group to a standby that lacks writes. */
+    CEDE_WITHOUT_PROOF(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.cedingWithoutProof()),
+    /** Neither repairs a fault nor hands over for it. */
+    IGNORE_THE_HEALTH_PROBES(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.ignoringFaults());
 
-    @SuppressWarnings("ImmutableEnumChecker") // a core has no state
-    final Core core;
+    @SuppressWarnings("ImmutableEnumChecker") // The rules have no state.
+    final Rules rules;
 
     /** The first seed of the schedules in which the broken decision is made. */
     final long firstSeed;
 
-    Mutation(Core core) {
-        this(1, core);
+    Mutation(Rules rules) {
+        this(1, rules);
     }
 
-    Mutation(long firstSeed, Core core) {
+    Mutation(long firstSeed, Rules rules) {
         this.firstSeed = firstSeed;
-        this.core = core;
+        this.rules = rules;
     }
 
     /** Plans in which the chosen steps do not wait for the steps whose ID starts with {@code prefix}. */
-    private static Core notWaiting(Predicate<Step> chosen, String prefix) {
-        return new Core() {
+    private static Rules notWaiting(Predicate<Step> chosen, String prefix) {
+        return new Rules() {
             @Override
             Plan plan(Plan planned) {
                 List<Step> steps = planned.steps().stream()
@@ -803,7 +804,7 @@ enum Mutation {
         };
     }
 
-    private static Beat saying(Beat b, List<MirrorState> mirrors, Map<String, String> heard) {
+    private static Beat copyBeat(Beat b, List<MirrorState> mirrors, Map<String, String> heard) {
         return new Beat(
                 b.from(),
                 b.group(),
@@ -858,7 +859,7 @@ enum Mutation {
                 s.destroyed());
     }
 
-    private static Memory holdersHeard(Memory m, Map<String, Long> heard) {
+    private static Memory withActiveHeardAt(Memory m, Map<String, Long> heard) {
         LeaseMemory lease =
                 new LeaseMemory(heard, m.lease().passUntil(), m.lease().permitUntil());
         return with(m, m.replicas(), lease, m.giver(), m.operation());
@@ -900,12 +901,12 @@ enum Mutation {
         return after;
     }
 
-    /** Of two decisions in a row. */
+    /** Combines two consecutive decisions. */
     private static Decision then(Decision first, Decision second) {
-        List<MemberEffect> acts = new ArrayList<>(first.effects());
-        acts.addAll(second.effects());
+        List<MemberEffect> effects = new ArrayList<>(first.effects());
+        effects.addAll(second.effects());
         List<GroupEvent> events = new ArrayList<>(first.events());
         events.addAll(second.events());
-        return new Decision(second.memory(), events, acts);
+        return new Decision(second.memory(), events, effects);
     }
 }

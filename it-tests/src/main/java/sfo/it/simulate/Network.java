@@ -5,32 +5,32 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** Three networks, each with every appliance, a host that always answers, and one-way cuts. */
+/** Two networks whose links can be cut in each direction. Each connects all appliances and a ping target. */
 final class Network {
-    /** Agents and clients share the first; the second is the mirrors'. */
+    /** The network of the agents and clients. Mirrors use {@link #STORAGE}. */
     static final int LAN = 0;
 
     static final int STORAGE = 1;
     static final int COUNT = 2;
-    /** The host that always answers: gateway on the LAN, where the clients are; a witness on the other. */
-    static final int WITNESS = -1;
+    /** A host that always answers. On the LAN it is the gateway through which clients connect. */
+    static final int PING_TARGET = -1;
 
-    private record Way(int network, int from, int to) {}
+    private record Link(int network, int from, int to) {}
 
-    private final Set<Way> cut = new HashSet<>();
-    private final Map<Way, Long> delays = new HashMap<>();
+    private final Set<Link> cut = new HashSet<>();
+    private final Map<Link, Long> delays = new HashMap<>();
 
     /** Delays the agents' messages, as a congested TCP connection does. */
     void delay(int from, int to, long millis) {
-        delays.put(new Way(LAN, from, to), millis);
+        delays.put(new Link(LAN, from, to), millis);
     }
 
     long delayOf(int from, int to) {
-        return delays.isEmpty() ? 0 : delays.getOrDefault(new Way(LAN, from, to), 0L);
+        return delays.isEmpty() ? 0 : delays.getOrDefault(new Link(LAN, from, to), 0L);
     }
 
     boolean passes(int network, int from, int to) {
-        return cut.isEmpty() || !cut.contains(new Way(network, from, to));
+        return cut.isEmpty() || !cut.contains(new Link(network, from, to));
     }
 
     boolean bothWays(int network, int one, int other) {
@@ -38,7 +38,7 @@ final class Network {
     }
 
     void cut(int network, int from, int to) {
-        cut.add(new Way(network, from, to));
+        cut.add(new Link(network, from, to));
     }
 
     void cutApart(int one, int other) {
@@ -58,7 +58,7 @@ final class Network {
     }
 
     void isolate(int node, int nodes) {
-        for (int other = WITNESS; other < nodes; other++) {
+        for (int other = PING_TARGET; other < nodes; other++) {
             if (other != node) {
                 cutApart(node, other);
             }
@@ -66,7 +66,7 @@ final class Network {
     }
 
     void unplug(int network, int node, int nodes) {
-        for (int other = WITNESS; other < nodes; other++) {
+        for (int other = PING_TARGET; other < nodes; other++) {
             cut(network, node, other);
             cut(network, other, node);
         }

@@ -8,9 +8,9 @@ import java.util.OptionalInt;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.protocol.control.Requests.Operator;
 
-/** An appliance: its power, its clock, its agent; what befalls it befalls all its groups at once. */
+/** An appliance, with its power, clocks and agent. A fault of the appliance affects all its groups. */
 final class Node {
-    /** No host is up, with an agent that serves, sooner after it lost its power: mirrors rely on that. */
+    /** The shortest time from power-on to a running agent, in milliseconds. The mirrors rely on this minimum. */
     private static final long BOOT = 3_000;
 
     static final Operator ROOT = new Operator(0, "root", "");
@@ -19,7 +19,7 @@ final class Node {
     final int number;
     final String name;
     /** One for each group. */
-    final List<Part> parts;
+    final List<Participant> participants;
 
     final Backups backups;
 
@@ -31,44 +31,47 @@ final class Node {
     private int boots;
     private long upAt;
     private final double rate;
-    /** The clock on the wall goes wrong all the time, and jumps. */
+    /** The relative error of the wall clock's rate. */
     private final double drift;
 
     private long skewMillis;
 
-    private boolean forgot;
+    private boolean hasLostJournal;
     private boolean agent;
     private int run;
-    /** When the others were heard beside their groups' heartbeats. */
+    /** Each peer's last response other than a group heartbeat. */
     private final Map<String, PeerResponse> seen = new HashMap<>();
 
-    /** Until when, and how often of a hundred times, its disk takes nothing that is to be stored. */
+    /** Until this time, the journal's disk rejects writes with the probability {@link #refused}. */
     private long diskFails;
 
     private double refused;
     private long failsSince;
-    /** How soon it dies when next an address opens here, and for how long; none if it does not. */
-    private OptionalInt dying = OptionalInt.empty();
+    /**
+     * If present, the appliance crashes when it next opens an address. The value selects the delay and the downtime.
+     */
+    private OptionalInt pendingCrash = OptionalInt.empty();
 
     Node(World world, int number) {
         this.world = world;
         this.number = number;
         this.name = World.name(number);
         this.backups = new Backups(this);
-        this.parts = world.groups.stream().map(group -> new Part(group, this)).toList();
+        this.participants =
+                world.groups.stream().map(group -> new Participant(group, this)).toList();
         this.rate = 1 + (world.random.nextDouble() - 0.5) / 500;
-        this.drift = world.whole ? (world.random.nextDouble() - 0.5) / 50 : 0;
+        this.drift = world.backups ? (world.random.nextDouble() - 0.5) / 50 : 0;
     }
 
-    // --- what is true
+    // --- state
 
     String boot() {
         return "boot-" + boots;
     }
 
-    /** Its journal was lost once. */
-    boolean forgot() {
-        return forgot;
+    /** Whether its journal has ever been lost. */
+    boolean hasLostJournal() {
+        return hasLostJournal;
     }
 
     boolean hasAgent() {
@@ -87,12 +90,12 @@ final class Node {
         seen.put(other.name, new PeerResponse(wall(), nanos()));
     }
 
-    /** Whether the disk takes what is to be stored at this moment. */
+    /** Whether a write to the journal's disk succeeds now. */
     boolean stores() {
         return world.now() >= diskFails || !world.chance(refused);
     }
 
-    /** What the agent knows of that: it looks now and then. */
+    /** Whether the agent believes that the disk is writable. Its periodic probe notices a failure late. */
     boolean storable() {
         return world.now() >= diskFails || world.now() < failsSince + 1_500;
     }
@@ -105,19 +108,19 @@ final class Node {
         return (long) (world.now() * 1_000_000L * rate);
     }
 
-    /** How long it is, in the world's time, until this appliance's monotonic clock says so. */
+    /** The simulated time until this appliance's monotonic clock reaches {@code nanos}. */
     long millisUntil(long nanos) {
         return (long) ((nanos - nanos()) / rate) / 1_000_000;
     }
 
-    // --- what befalls it
+    // --- faults and repairs
 
     void powerOn() {
         if (!power && !outOfOrder) {
             power = true;
             frozen = false;
             int boot = ++boots;
-            world.tell(name + " has power");
+            world.log(name + " has power");
             upAt = boot == 1 ? 0 : world.now() + BOOT;
             world.later(upAt - world.now(), () -> {
                 if (boot == boots) {
@@ -134,95 +137,95 @@ final class Node {
 
     void powerCut() {
         if (power) {
-            world.tell(name + " loses power");
+            world.log(name + " loses power");
             killAgent();
             power = false;
             frozen = false;
-            parts.forEach(Part::powerCut);
+            participants.forEach(Participant::powerCut);
         }
     }
 
-    /** Its journal is gone, with all that it acknowledged; what its volumes are it knows still. */
-    void losesJournal() {
+    /** Erases the journal, including its votes. The volumes keep their own state. */
+    void loseJournal() {
         powerCut();
-        world.tell(name + " loses its journal");
-        parts.forEach(Part::losesJournal);
-        forgot = true;
+        world.log(name + " loses its journal");
+        participants.forEach(Participant::loseJournal);
+        hasLostJournal = true;
     }
 
     void killAgent() {
         if (agent) {
-            world.tell("agent of " + name + " is killed");
+            world.log("agent of " + name + " is killed");
             agent = false;
             run++;
-            parts.forEach(Part::agentGone);
+            participants.forEach(Participant::agentGone);
         }
     }
 
     void startAgent() {
         if (power && !agent && !frozen && world.now() >= upAt) {
-            world.tell("agent of " + name + " starts");
+            world.log("agent of " + name + " starts");
             agent = true;
             run++;
             seen.clear();
-            if (world.whole) {
+            if (world.backups) {
                 backups.agentStarts();
             }
-            parts.forEach(Part::agentStarts);
+            participants.forEach(Participant::agentStarts);
         }
     }
 
     void freeze() {
         if (power && !frozen) {
-            world.tell(name + " is frozen");
+            world.log(name + " is frozen");
             frozen = true;
         }
     }
 
     void thaw() {
         if (frozen) {
-            world.tell(name + " is thawed");
+            world.log(name + " is thawed");
             frozen = false;
-            parts.forEach(Part::thawed);
+            participants.forEach(Participant::thawed);
         }
     }
 
     void clockJumps(long millis) {
-        world.tell("clock of " + name + " jumps by " + millis + " ms");
+        world.log("clock of " + name + " jumps by " + millis + " ms");
         skewMillis += millis;
     }
 
-    /** Full, or read-only; or it fails now and then. */
+    /** Makes writes to the journal's disk fail with this probability. */
     void diskFails(long millis, double probability) {
-        world.tell("the disk of " + name + " takes " + (probability < 1 ? "not everything" : "nothing") + " any more");
+        world.log("the disk of " + name + " takes " + (probability < 1 ? "not everything" : "nothing") + " any more");
         failsSince = world.now();
         diskFails = world.now() + millis;
         refused = probability;
     }
 
-    /** Those below its replicas. */
+    /** Fails the backing disks of all local replicas. */
     void replicasFail(long millis) {
-        world.tell("the disks below the replicas on " + name + " fail");
-        parts.forEach(part -> part.side.broken = true);
-        world.later(millis, () -> parts.forEach(part -> part.side.broken = false));
+        world.log("the disks below the replicas on " + name + " fail");
+        participants.forEach(participant -> participant.copy.broken = true);
+        world.later(millis, () -> participants.forEach(participant -> participant.copy.broken = false));
     }
 
-    void disksAreMended() {
+    void repairDisks() {
         diskFails = 0;
-        parts.forEach(part -> part.side.broken = false);
+        participants.forEach(participant -> participant.copy.broken = false);
     }
 
-    void diesWhenItOpens(int number) {
-        dying = OptionalInt.of(number);
+    void crashOnNextOpen(int number) {
+        pendingCrash = OptionalInt.of(number);
     }
 
-    /** An address has just opened here; whether that is the last thing that this run of the agent sees. */
-    boolean diesOfOpening() {
+    /** Called when an address opens. Schedules the pending crash, and returns whether there was one. */
+    boolean crashIfPending() {
         if (world.attended) {
             return false;
         }
-        boolean dies = dying.isPresent();
-        dying.ifPresent(number -> {
+        boolean dies = pendingCrash.isPresent();
+        pendingCrash.ifPresent(number -> {
             long millis = number * 15L;
             world.later(millis, number % 3 == 0 ? this::killAgent : this::powerCut);
             world.later(millis + 500 + number % 7 * 3_000L, () -> {
@@ -230,35 +233,35 @@ final class Node {
                 startAgent();
             });
         });
-        dying = OptionalInt.empty();
+        pendingCrash = OptionalInt.empty();
         return dies;
     }
 
     void stepsFail(double probability) {
-        parts.forEach(part -> part.hands.fail(probability));
+        participants.forEach(participant -> participant.host.fail(probability));
     }
 
-    /** Runs {@code then} after a while, if this run of the agent is still there; a frozen one waits. */
+    /** Runs {@code then} after a delay unless the agent has stopped since. A frozen agent runs it when thawed. */
     void later(long millis, Runnable then) {
-        int mine = run;
-        world.later(millis, () -> whenAwake(mine, then));
+        int scheduledIn = run;
+        world.later(millis, () -> whenAwake(scheduledIn, then));
     }
 
-    private void whenAwake(int mine, Runnable then) {
-        if (run == mine && agent) {
+    private void whenAwake(int scheduledIn, Runnable then) {
+        if (run == scheduledIn && agent) {
             if (frozen) {
-                world.later(100, () -> whenAwake(mine, then));
+                world.later(100, () -> whenAwake(scheduledIn, then));
             } else {
                 then.run();
             }
         }
     }
 
-    /** The same, also while it is frozen: what comes in waits in its inbox. */
-    void laterAnyway(long millis, Runnable then) {
-        int mine = run;
+    /** Like {@link #later}, but also runs while the agent is frozen, so that inputs queue in its inbox. */
+    void laterEvenIfFrozen(long millis, Runnable then) {
+        int scheduledIn = run;
         world.later(millis, () -> {
-            if (run == mine && agent) {
+            if (run == scheduledIn && agent) {
                 then.run();
             }
         });

@@ -19,8 +19,8 @@ import sfo.protocol.model.ReasonCode;
 final class OperatorDefects {
     private OperatorDefects() {}
 
-    static Core keepingTheLeaseAfterAnOverride() {
-        return new Core() {
+    static Rules keepingTheLeaseAfterAnOverride() {
+        return new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 Decision decided = super.member(me, state, memory, now, input);
@@ -35,8 +35,8 @@ final class OperatorDefects {
         };
     }
 
-    static Core checkingWithoutTheVoters() {
-        return new Core() {
+    static Rules checkingWithoutTheVoters() {
+        return new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 Decision decided = super.member(me, state, memory, now, input);
@@ -64,8 +64,8 @@ final class OperatorDefects {
     }
 
     /** While it prepares a handover, the giver sees no lease. */
-    static Core handingOverWithoutAMajority() {
-        return new Core() {
+    static Rules handingOverWithoutAMajority() {
+        return new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 boolean prepares = input instanceof Input.MountsInspected && !LeaseRules.isBound(state);

@@ -19,7 +19,7 @@ final class Predictions {
     private static final long WATCH = 30_000;
 
     /** @param effect what must be true of the active appliance if the command exits with 0 */
-    private record Planned(String line, boolean hasDryRun, Predicate<Part> effect) {}
+    private record Planned(String line, boolean hasDryRun, Predicate<Participant> effect) {}
 
     private final Group group;
     private final Administrator administrator;
@@ -36,17 +36,17 @@ final class Predictions {
             administrator.server().ifPresent(active -> run(active, any(commands(active))));
         }
         administrator.server().ifPresent(active -> {
-            Part other = any(administrator.members());
+            Participant other = any(administrator.members());
             if (other != active && random.nextBoolean()) {
                 stopStandby(active, other);
             } else if (other != active) {
                 stopActive(active, other);
             }
         });
-        administrator.pause(Aftermath.SETTLE);
+        administrator.pause(GuidedRecovery.SETTLE);
     }
 
-    private List<Planned> commands(Part active) {
+    private List<Planned> commands(Participant active) {
         GroupDefinition known = definition(active);
         String name = known.name();
         String member = any(known.members());
@@ -87,7 +87,7 @@ final class Predictions {
                         now -> definition(now).witnesses().isEmpty()));
     }
 
-    private void run(Part active, Planned planned) {
+    private void run(Participant active, Planned planned) {
         Command command = new Command(random.nextInt(4) > 0 ? active : any(administrator.members()), planned.line());
         boolean predicted = planned.hasDryRun() && passes(command.on(), planned.line() + " --dry-run");
         Answer answer = administrator.run(command);
@@ -96,7 +96,7 @@ final class Predictions {
             throw new World.Violation("prediction", command + " fails after its dry run passed: " + answer.text());
         }
         administrator.pause(WATCH);
-        Part now = administrator
+        Participant now = administrator
                 .server()
                 .orElseThrow(() -> new World.Violation("service", "no client is served after " + command));
         if (done && !planned.effect().test(now)) {
@@ -104,7 +104,7 @@ final class Predictions {
         }
     }
 
-    private void stopStandby(Part active, Part standby) {
+    private void stopStandby(Participant active, Participant standby) {
         boolean warned = !VoterRules.outagesWithout(active.status(), active.name, standby.name)
                 .isEmpty();
         standby.node.breakDown();
@@ -115,7 +115,7 @@ final class Predictions {
         }
     }
 
-    private void stopActive(Part active, Part standby) {
+    private void stopActive(Participant active, Participant standby) {
         String failover = "failover " + group.name();
         boolean predicted = passes(standby, "check " + group.name());
         active.node.breakDown();
@@ -127,12 +127,12 @@ final class Predictions {
         }
     }
 
-    private boolean passes(Part on, String line) {
+    private boolean passes(Participant on, String line) {
         return administrator.run(new Command(on, line)).exit() == ExitCode.DONE;
     }
 
-    private static GroupDefinition definition(Part part) {
-        return part.definition().orElseThrow();
+    private static GroupDefinition definition(Participant participant) {
+        return participant.definition().orElseThrow();
     }
 
     private <T> T any(List<T> choices) {

@@ -14,21 +14,20 @@ import java.util.function.Predicate;
 import sfo.protocol.json.Json;
 
 /**
- * The stories that were played with a real fault (a power cut, a killed or frozen agent, a cut cable, a failing step or
- * disk, a host that refuses), by test class and name; of each its last run.
+ * The last result of each scenario that injects a real fault, such as a power cut or a failing disk, by test class and
+ * name.
  */
 public final class RealFaults {
-    /** Below the project's folder. */
+    /** Relative to the project's root. */
     public static final Path FILE = Path.of("it-tests/target/real-faults.json");
 
     private final Path file;
     private final Map<String, Map<String, Story>> classes;
 
     /**
-     * @param invariants that it tries to break
-     * @param faults in it: at least so many
-     * @param violated whether it failed
-     */
+     * @param invariants the invariants that the scenario tests
+     * @param faults a lower bound on the number of injected faults
+     * @param violated whether the scenario failed */
     public record Story(Set<String> invariants, int faults, boolean violated) {}
 
     record Count(long stories, long faults, long violations) {}
@@ -38,7 +37,7 @@ public final class RealFaults {
         this.classes = classes;
     }
 
-    /** What was written so far; nothing if nothing was. */
+    /** Loads the recorded results. A missing file has none. */
     public static RealFaults at(Path file) {
         try {
             Map<String, Map<String, Story>> all = Files.exists(file)
@@ -50,7 +49,7 @@ public final class RealFaults {
         }
     }
 
-    /** Adds what was played now, by class and name. */
+    /** Merges the results of a run, by class and name, into the file. */
     public void write(Map<String, Map<String, Story>> run) {
         run.forEach((name, stories) ->
                 classes.computeIfAbsent(name, one -> new TreeMap<>()).putAll(stories));
@@ -66,7 +65,7 @@ public final class RealFaults {
         void of(String test, Set<String> invariants, Count count);
     }
 
-    /** By test class. */
+    /** Reports one row for each test class. */
     void forEach(Row row) {
         classes.forEach((name, stories) -> {
             Set<String> invariants = new TreeSet<>();

@@ -22,8 +22,10 @@ final class Replication {
                     MirrorEffect.class)
             .on(MirrorEffect.Send.class, (r, send) -> r.send(send.to(), send.message()))
             .on(MirrorEffect.Read.class, (r, read) -> r.read())
-            .on(MirrorEffect.Publish.class, (r, publish) -> r.part.take(new Input.Mirrors(publish.states())))
-            .on(MirrorEffect.Run.class, (r, run) -> r.part.node.later(1 + r.world.dice(30), () -> r.run(run.task())))
+            .on(MirrorEffect.Publish.class, (r, publish) -> r.participant.take(new Input.Mirrors(publish.states())))
+            .on(
+                    MirrorEffect.Run.class,
+                    (r, run) -> r.participant.node.later(1 + r.world.randomInt(30), () -> r.run(run.task())))
             .ignore(MirrorEffect.Warn.class)
             .complete();
 
@@ -31,25 +33,25 @@ final class Replication {
                     MirrorTask.class)
             .on(MirrorTask.Serve.class, (r, task) -> r.end(task, ""))
             .on(MirrorTask.Arm.class, (r, task) -> {
-                r.part.side.armed = task.holds();
+                r.participant.copy.armed = task.holds();
                 r.end(task, "");
             })
             .on(MirrorTask.Release.class, (r, task) -> {
-                r.mirror().release(r.part, task.link(), task.discardable());
+                r.mirror().release(r.participant, task.link(), task.discardable());
                 r.end(task, "");
             })
             .on(MirrorTask.Open.class, Replication::open)
             .on(MirrorTask.Connect.class, Replication::connect)
-            .on(MirrorTask.Begin.class, (r, task) -> r.end(task, r.mirror().begin(r.part, task.request())))
+            .on(MirrorTask.Begin.class, (r, task) -> r.end(task, r.mirror().begin(r.participant, task.request())))
             .on(
                     MirrorTask.Confirm.class,
-                    (r, task) -> r.end(task, r.mirror().confirm(r.part, task.claim(), task.link())))
+                    (r, task) -> r.end(task, r.mirror().confirm(r.participant, task.claim(), task.link())))
             .on(MirrorTask.Close.class, (r, task) -> r.endLinkIf(task.appliesTo(r.state()), task))
             .on(MirrorTask.Drop.class, (r, task) -> r.endLinkIf(task.appliesTo(r.state()), task))
             .on(MirrorTask.Destroy.class, (r, task) -> r.end(task, "the simulator destroys no volume"))
             .complete();
 
-    private final Part part;
+    private final Participant participant;
     private final World world;
     private ReplicationMemory memory = ReplicationMemory.EMPTY;
     private boolean unsettled;
@@ -57,9 +59,9 @@ final class Replication {
     private Optional<MirrorState> noticed = Optional.empty();
     private Optional<MirrorTask.Connect> connecting = Optional.empty();
 
-    Replication(Part part) {
-        this.part = part;
-        this.world = part.world;
+    Replication(Participant participant) {
+        this.participant = participant;
+        this.world = participant.world;
     }
 
     void agentStarts() {
@@ -67,23 +69,24 @@ final class Replication {
         unsettled = false;
         noticed = Optional.empty();
         connecting = Optional.empty();
-        part.side.connectingTo = "";
-        part.side.waiters = 0;
-        part.side.peerComplete = false;
+        participant.copy.connectingTo = "";
+        participant.copy.waiters = 0;
+        participant.copy.peerComplete = false;
     }
 
     void take(MirrorInput input) {
-        if (!part.group.hasVolume() || !part.node.hasAgent()) {
+        if (!participant.group.hasVolume() || !participant.node.hasAgent()) {
             return;
         }
-        if (part.node.frozen) {
-            part.node.later(0, () -> take(input));
+        if (participant.node.frozen) {
+            participant.node.later(0, () -> take(input));
         } else if (input instanceof MirrorInput.Received in && in.message() instanceof MirrorMessage.Begun begun) {
             connecting
                     .filter(task -> task.opened().target().equals(begun.target()))
                     .ifPresent(task -> connected(task, begun.refused()));
         } else {
-            ReplicationMachine.Result result = world.core.replication(part.name, part.group.name(), memory, input);
+            ReplicationMachine.Result result =
+                    world.rules.replication(participant.name, participant.group.name(), memory, input);
             memory = result.memory();
             unsettled = result.unsettled();
             result.effects().forEach(effect -> EFFECTS.accept(this, effect));
@@ -91,29 +94,29 @@ final class Replication {
     }
 
     void tick() {
-        if (unsettled && part.node.answers()) {
+        if (unsettled && participant.node.answers()) {
             take(new MirrorInput.Tick());
         }
     }
 
-    /** As the adapter's watcher does. */
+    /** Reports a changed mirror state, as the adapter's watcher does. */
     void noticeChanges() {
-        if (part.node.answers() && !noticed.equals(Optional.of(state()))) {
+        if (participant.node.answers() && !noticed.equals(Optional.of(state()))) {
             noticed = Optional.of(state());
             take(new MirrorInput.Changed());
         }
     }
 
     private void read() {
-        part.node.later(world.dice(100), () -> {
+        participant.node.later(world.randomInt(100), () -> {
             noticed = Optional.of(state());
-            take(new MirrorInput.StatesRead(List.of(state()), part.node.nanos()));
+            take(new MirrorInput.StatesRead(List.of(state()), participant.node.nanos()));
         });
     }
 
     private void send(String to, MirrorMessage message) {
-        Part other = part.group.on(to);
-        world.carry(part.node, other.node, () -> other.replication.take(new MirrorInput.Received(message)));
+        Participant other = participant.group.on(to);
+        world.deliver(participant.node, other.node, () -> other.replication.take(new MirrorInput.Received(message)));
     }
 
     private void run(MirrorTask task) {
@@ -125,9 +128,10 @@ final class Replication {
     }
 
     private void open(MirrorTask.Open task) {
-        String error = task.refusal(state()).orElseGet(() -> mirror().open(part, task.request()));
+        String error = task.refusal(state()).orElseGet(() -> mirror().open(participant, task.request()));
         if (error.isEmpty()) {
-            take(new MirrorInput.TargetOpened(task, new Target(Group.VOLUME, "10.78.0.1", 10_900, part.side.export)));
+            take(new MirrorInput.TargetOpened(
+                    task, new Target(Group.VOLUME, "10.78.0.1", 10_900, participant.copy.export)));
         } else {
             end(task, error);
         }
@@ -135,7 +139,7 @@ final class Replication {
 
     private void connect(MirrorTask.Connect task) {
         MirrorMessage.TargetOpened opened = task.opened();
-        String error = mirror().dial(part, opened);
+        String error = mirror().dial(participant, opened);
         if (!error.isEmpty()) {
             end(task, error);
             return;
@@ -143,9 +147,10 @@ final class Replication {
         connecting = Optional.of(task);
         send(
                 opened.from(),
-                new MirrorMessage.Begins(part.name, opened.group(), task.volume(), opened.claim(), opened.target()));
+                new MirrorMessage.Begins(
+                        participant.name, opened.group(), task.volume(), opened.claim(), opened.target()));
         int attempt = ++attempts;
-        part.node.later(BEGIN_TIMEOUT, () -> {
+        participant.node.later(BEGIN_TIMEOUT, () -> {
             if (attempt == attempts && connecting.isPresent()) {
                 connected(task, Optional.of("no answer"));
             }
@@ -154,27 +159,27 @@ final class Replication {
 
     private void connected(MirrorTask.Connect task, Optional<String> refusal) {
         connecting = Optional.empty();
-        String error = refusal.orElseGet(() -> mirror().startResync(part, task.opened()));
-        part.side.connectingTo = "";
+        String error = refusal.orElseGet(() -> mirror().startResync(participant, task.opened()));
+        participant.copy.connectingTo = "";
         end(task, error);
     }
 
     private void endLinkIf(boolean applies, MirrorTask task) {
         if (applies && task instanceof MirrorTask.Drop) {
-            mirror().end(part, error -> end(task, error));
+            mirror().end(participant, error -> end(task, error));
             return;
         }
         if (applies) {
-            mirror().close(part);
+            mirror().close(participant);
         }
         end(task, "");
     }
 
     private MirrorState state() {
-        return part.mirrorState();
+        return participant.mirrorState();
     }
 
     private Mirror mirror() {
-        return part.group.mirror;
+        return participant.group.mirror;
     }
 }

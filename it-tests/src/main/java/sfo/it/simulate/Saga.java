@@ -25,9 +25,9 @@ import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** A saga as its actor carries it out: stored first, then done; it dies with its agent and is read again. */
+/** Simulates the saga actor, which stores events before it runs their effects and replays them after a restart. */
 final class Saga {
-    private final Part part;
+    private final Participant participant;
     private final String id;
     private final List<SagaEvent> log;
     private final Deque<SagaInput> inbox = new ArrayDeque<>();
@@ -35,19 +35,19 @@ final class Saga {
     private OptionalLong openUntil = OptionalLong.of(Long.MIN_VALUE / 2);
     private boolean released;
     private boolean storing;
-    private boolean looking;
+    private boolean repairing;
     private final List<SagaInput> afterAdjusting = new ArrayList<>();
-    private Optional<SagaRequest.Adjust> asked = Optional.empty();
+    private Optional<SagaRequest.Adjust> pendingAdjust = Optional.empty();
 
     private List<SagaEvent> unstored = List.of();
 
-    Saga(Part part, String id, List<SagaEvent> log) {
-        this.part = part;
+    Saga(Participant participant, String id, List<SagaEvent> log) {
+        this.participant = participant;
         this.id = id;
         this.log = log;
         this.state = replay();
         inbox.add(journalRead(false));
-        part.node.later(1 + part.world.dice(20), this::pump);
+        participant.node.later(1 + participant.world.randomInt(20), this::pump);
     }
 
     private SagaState replay() {
@@ -60,19 +60,22 @@ final class Saga {
 
     private SagaInput journalRead(boolean again) {
         return new SagaInput.JournalRead(
-                again, state.isOf(part.node.boot()), Optional.empty(), asked.map(SagaRequest.Adjust::plan));
+                again,
+                state.isOf(participant.node.boot()),
+                Optional.empty(),
+                pendingAdjust.map(SagaRequest.Adjust::plan));
     }
 
-    /** As a member's; what is on its way to the host goes on meanwhile. */
+    /** Simulates a failed journal write. Running commands continue while the journal is read again. */
     private void journalFails(List<SagaEvent> events) {
-        part.world.tell(part.name + " " + id + " cannot store: "
+        participant.world.log(participant.name + " " + id + " cannot store: "
                 + events.stream().map(Saga::brief).toList());
-        if (part.world.chance(0.3)) {
+        if (participant.world.chance(0.3)) {
             log.addAll(events);
         }
         unstored = List.of();
         state = replay();
-        part.node.later(200 + part.world.dice(2_000), () -> {
+        participant.node.later(200 + participant.world.randomInt(2_000), () -> {
             storing = false;
             inbox.addFirst(journalRead(true));
             pump();
@@ -84,7 +87,7 @@ final class Saga {
     }
 
     void killed() {
-        if (storing && part.world.chance(0.5)) {
+        if (storing && participant.world.chance(0.5)) {
             log.addAll(unstored);
         }
     }
@@ -97,7 +100,7 @@ final class Saga {
                 1,
                 id,
                 o.kind(),
-                part.world.core.plan(o.plan()),
+                participant.world.rules.plan(o.plan()),
                 o.claim(),
                 boot,
                 o.by().user(),
@@ -122,17 +125,17 @@ final class Saga {
     }
 
     void adjust(SagaRequest.Adjust order) {
-        if (looking || asked.isPresent() || state.adjusting().isPresent()) {
-            part.node.later(20, () -> adjust(order));
+        if (repairing || pendingAdjust.isPresent() || state.adjusting().isPresent()) {
+            participant.node.later(20, () -> adjust(order));
             return;
         }
-        asked = Optional.of(order);
+        pendingAdjust = Optional.of(order);
         Plan plan = order.plan();
-        part.node.later(5 + part.world.dice(40), () -> {
+        participant.node.later(5 + participant.world.randomInt(40), () -> {
             Map<String, Facts> before = new HashMap<>();
             for (Step step : plan.steps()) {
                 if (state.plan().step(step.id()).isEmpty()) {
-                    before.put(step.id(), part.hands.inspect(step));
+                    before.put(step.id(), participant.host.inspect(step));
                 }
             }
             take(new SagaInput.AdjustPrepared(plan, Map.copyOf(before), ""));
@@ -140,7 +143,7 @@ final class Saga {
     }
 
     /** Applies the steps that are new or changed; {@code then} is told the first error, or nothing. */
-    private void apply(Plan from, Plan to, Hands.Done then) {
+    private void apply(Plan from, Plan to, Host.Done then) {
         InterfaceRestart restart = InterfaceRestart.between(from, to);
         Deque<Step> apply = new ArrayDeque<>(restart.apply());
         if (restart.close().isEmpty()) {
@@ -156,15 +159,15 @@ final class Saga {
         });
     }
 
-    private void changeNext(Deque<Step> steps, boolean away, Hands.Done then) {
+    private void changeNext(Deque<Step> steps, boolean remove, Host.Done then) {
         Step next = steps.poll();
         if (next == null) {
-            part.node.later(1, () -> then.error(""));
+            participant.node.later(1, () -> then.error(""));
             return;
         }
-        part.hands.adjust(id, next, away, error -> {
+        participant.host.adjust(id, next, remove, error -> {
             if (error.isEmpty()) {
-                changeNext(steps, away, then);
+                changeNext(steps, remove, then);
             } else {
                 then.error(error);
             }
@@ -172,7 +175,7 @@ final class Saga {
     }
 
     private void adjusted(Plan from, Plan to) {
-        Hands.Done over = error -> {
+        Host.Done over = error -> {
             if (error.isEmpty()) {
                 take(new SagaInput.AdjustOver(AdjustResult.APPLIED));
             } else {
@@ -196,47 +199,47 @@ final class Saga {
                 to,
                 notRestored -> changeNext(new ArrayDeque<>(added), true, notRemoved -> {
                     if (!notRemoved.isEmpty()) {
-                        added.forEach(part.hands::remove);
+                        added.forEach(participant.host::remove);
                     }
                     take(new SagaInput.AdjustOver(AdjustResult.afterRollback(why, notRestored + notRemoved)));
                 }));
     }
 
-    /** As the agent's periodic probe, for the interface only: repairs it, and then reports the state. */
-    void look() {
-        if (looking
+    /** Simulates the agent's periodic probe for the interface only: repairs it, and then reports the state. */
+    void probe() {
+        if (repairing
                 || state.ended().isEmpty()
                 || state.back()
                 || state.adjusting().isPresent()
-                || asked.isPresent()) {
+                || pendingAdjust.isPresent()) {
             return;
         }
         List<Step> missing = state.plan().steps().stream()
-                .filter(step -> step.resource() instanceof Resource.OpenInterface && !part.hands.holds(step))
+                .filter(step -> step.resource() instanceof Resource.OpenInterface && !participant.host.holds(step))
                 .toList();
         if (!missing.isEmpty() && !released) {
-            looking = true;
+            repairing = true;
             repair(new ArrayDeque<>(RepairRules.inRepairOrder(missing, state.plan())));
         }
-        part.served(id, state);
+        participant.served(id, state);
     }
 
     /** Repairs a file system as the agent does. */
-    void remount(SagaRequest.Repair request, Hands.Done then) {
-        if (looking || state.ended().isEmpty() || state.back() || asked.isPresent()) {
-            part.node.later(1, () -> then.error("busy"));
+    void remount(SagaRequest.Repair request, Host.Done then) {
+        if (repairing || state.ended().isEmpty() || state.back() || pendingAdjust.isPresent()) {
+            participant.node.later(1, () -> then.error("busy"));
             return;
         }
         RepairRules.Sequence sequence = RepairRules.repair(request.fault(), request.attempt(), state.plan());
-        looking = true;
+        repairing = true;
         remountNext(new ArrayDeque<>(sequence.stop()), new ArrayDeque<>(sequence.start()), error -> {
-            looking = false;
+            repairing = false;
             then.error(error);
         });
     }
 
-    private void remountNext(Deque<Step> stop, Deque<Step> start, Hands.Done then) {
-        Hands.Done next = error -> {
+    private void remountNext(Deque<Step> stop, Deque<Step> start, Host.Done then) {
+        Host.Done next = error -> {
             if (error.isEmpty()) {
                 remountNext(stop, start, then);
             } else {
@@ -247,14 +250,14 @@ final class Saga {
             then.error("released");
         } else if (!stop.isEmpty()) {
             Step step = stop.remove();
-            part.hands.stop(id, step, error -> {
+            participant.host.stop(id, step, error -> {
                 if (error.isEmpty() && step.resource() instanceof Resource.MountedVolume) {
-                    part.ailments.onUnmounted();
+                    participant.faults.onUnmounted();
                 }
                 next.error(error);
             });
         } else if (!start.isEmpty()) {
-            part.hands.repair(id, start.remove(), () -> released || state.back(), next);
+            participant.host.repair(id, start.remove(), () -> released || state.back(), next);
         } else {
             then.error("");
         }
@@ -263,10 +266,10 @@ final class Saga {
     private void repair(Deque<Step> steps) {
         Step next = steps.poll();
         if (next == null || released || state.back()) {
-            looking = false;
+            repairing = false;
             return;
         }
-        part.hands.repair(
+        participant.host.repair(
                 id,
                 next,
                 () -> released || state.back(),
@@ -274,7 +277,7 @@ final class Saga {
     }
 
     void pump() {
-        while (part.node.answers() && !storing && !inbox.isEmpty()) {
+        while (participant.node.answers() && !storing && !inbox.isEmpty()) {
             SagaInput input = inbox.poll();
             boolean changing = state.adjusting().isPresent();
             if (changing && (input instanceof SagaInput.Release || input instanceof SagaInput.Undo)) {
@@ -288,10 +291,11 @@ final class Saga {
                 afterAdjusting.clear();
             }
             released |= input instanceof SagaInput.Release;
-            boolean anothers = released || !state.isOf(part.node.boot());
-            SagaDecision decision = part.world.core.saga(state, input, mayOpen(), anothers, part.node.wall());
+            boolean superseded = released || !state.isOf(participant.node.boot());
+            SagaDecision decision =
+                    participant.world.rules.saga(state, input, mayOpen(), superseded, participant.node.wall());
             if (decision.events().isEmpty()) {
-                decision.effects().forEach(this::carryOut);
+                decision.effects().forEach(this::runEffect);
             } else {
                 store(decision);
             }
@@ -299,19 +303,19 @@ final class Saga {
     }
 
     private boolean mayOpen() {
-        return part.world.core.mayOpen(openUntil, part.node.nanos());
+        return participant.world.rules.mayOpen(openUntil, participant.node.nanos());
     }
 
     private void store(SagaDecision decision) {
         storing = true;
         unstored = decision.events();
-        boolean first = part.world.core.storesFirst();
+        boolean first = participant.world.rules.storesFirst();
         if (!first) {
             state = decision.state();
-            decision.effects().forEach(this::carryOut);
+            decision.effects().forEach(this::runEffect);
         }
-        part.node.later(1 + part.world.dice(part.world.chance(0.02) ? 500 : 6), () -> {
-            if (!part.node.stores()) {
+        participant.node.later(1 + participant.world.randomInt(participant.world.chance(0.02) ? 500 : 6), () -> {
+            if (!participant.node.stores()) {
                 journalFails(decision.events());
                 return;
             }
@@ -329,11 +333,11 @@ final class Saga {
                         || event instanceof SagaEvent.HandOverEnded
                         || event instanceof SagaEvent.UndoGivenUp
                         || event instanceof SagaEvent.Ended) {
-                    part.world.tell(part.name + " " + id + ": " + brief(event));
+                    participant.world.log(participant.name + " " + id + ": " + brief(event));
                 }
             }
             if (first) {
-                decision.effects().forEach(this::carryOut);
+                decision.effects().forEach(this::runEffect);
             }
             pump();
         });
@@ -351,62 +355,62 @@ final class Saga {
                         + (event instanceof SagaEvent.HandOverEnded h ? " opened=" + h.opened() : "");
     }
 
-    private void carryOut(SagaEffect act) {
-        if (act instanceof SagaEffect.TakeCheckpoint) {
-            part.node.later(5 + part.world.dice(40), () -> {
+    private void runEffect(SagaEffect effect) {
+        if (effect instanceof SagaEffect.TakeCheckpoint) {
+            participant.node.later(5 + participant.world.randomInt(40), () -> {
                 Map<String, Facts> before = new HashMap<>();
                 for (Step step : state.plan().steps()) {
                     if (!step.resource().isProof()) {
-                        before.put(step.id(), part.hands.inspect(step));
+                        before.put(step.id(), participant.host.inspect(step));
                     }
                 }
                 take(new SagaInput.CheckpointTaken(Map.copyOf(before), ""));
             });
-        } else if (act instanceof SagaEffect.Apply a) {
-            part.hands.apply(this, id, a.step(), false);
-        } else if (act instanceof SagaEffect.Settle a) {
-            part.hands.apply(this, id, a.step(), true);
-        } else if (act instanceof SagaEffect.Revert a) {
-            part.node.later(
-                    300L * a.failures(), () -> part.hands.revert(this, id, a.step(), state.goesBackTo(a.step())));
-        } else if (act instanceof SagaEffect.Check a) {
-            part.node.later(
-                    5 + part.world.dice(60),
+        } else if (effect instanceof SagaEffect.Apply a) {
+            participant.host.apply(this, id, a.step(), false);
+        } else if (effect instanceof SagaEffect.Settle a) {
+            participant.host.apply(this, id, a.step(), true);
+        } else if (effect instanceof SagaEffect.Revert a) {
+            participant.node.later(
+                    300L * a.failures(), () -> participant.host.revert(this, id, a.step(), state.goesBackTo(a.step())));
+        } else if (effect instanceof SagaEffect.Check a) {
+            participant.node.later(
+                    5 + participant.world.randomInt(60),
                     () -> take(new SagaInput.Checked(a.done().stream()
-                            // a busy host is too slow to look, and a server may have ended
-                            .filter(step -> !part.hands.holds(step) || part.world.mishap(0.01))
+                            // The check can also fail because a busy host times out or a server has exited.
+                            .filter(step -> !participant.host.holds(step) || participant.world.mishap(0.01))
                             .map(step -> step.resource().title())
                             .findFirst()
                             .orElse(""))));
-        } else if (act instanceof SagaEffect.Adjust) {
+        } else if (effect instanceof SagaEffect.Adjust) {
             adjusted(state.plan(), state.adjusting().orElseThrow().plan());
-        } else if (act instanceof SagaEffect.AdjustBack a) {
+        } else if (effect instanceof SagaEffect.AdjustBack a) {
             adjustedBack(state.adjusting().orElseThrow().plan(), state.plan(), a.why());
-        } else if (act instanceof SagaEffect.TellAdjusted a) {
-            asked.ifPresent(order -> part.take(new Input.SagaAdjusted(id, order.id(), a.result())));
-            asked = Optional.empty();
-        } else if (act instanceof SagaEffect.TellReleased) {
-            part.take(new Input.SagaWantsHandOver(id, state));
-        } else if (act instanceof SagaEffect.TellPermitStored a) {
-            part.take(new Input.PermitStored(a.permit()));
-        } else if (act instanceof SagaEffect.TellEnded) {
-            part.hands.ended(id, state);
-            part.take(new Input.SagaEnded(id, state));
-        } else if (act instanceof SagaEffect.TellNeverOpened) {
-            part.take(new Input.SagaNeverOpened(id));
+        } else if (effect instanceof SagaEffect.TellAdjusted a) {
+            pendingAdjust.ifPresent(order -> participant.take(new Input.SagaAdjusted(id, order.id(), a.result())));
+            pendingAdjust = Optional.empty();
+        } else if (effect instanceof SagaEffect.TellReleased) {
+            participant.take(new Input.SagaWantsHandOver(id, state));
+        } else if (effect instanceof SagaEffect.TellPermitStored a) {
+            participant.take(new Input.PermitStored(a.permit()));
+        } else if (effect instanceof SagaEffect.TellEnded) {
+            participant.host.ended(id, state);
+            participant.take(new Input.SagaEnded(id, state));
+        } else if (effect instanceof SagaEffect.TellNeverOpened) {
+            participant.take(new Input.SagaNeverOpened(id));
         }
     }
 
-    /** I1: whatever the rules said, the clock says that it may not open any more. */
+    /** I1: checks against the clock, independently of the rules, that the permit has not expired. */
     void checkPermit(Step step) {
-        boolean ranOut = openUntil.isPresent() && part.node.nanos() - openUntil.getAsLong() >= 0;
+        boolean ranOut = openUntil.isPresent() && participant.node.nanos() - openUntil.getAsLong() >= 0;
         if (step.phase() == sfo.protocol.plan.Phase.OPEN && ranOut && state.needsPermit()) {
-            throw new World.Violation("I1", part.name + " opens under a permit that has run out");
+            throw new World.Violation("I1", participant.name + " opens under a permit that has run out");
         }
     }
 
-    /** Why the interface must not open now; asked right before it does. */
-    String unless(Step step) {
+    /** Why the interface must not open now, or an empty string. Called just before it opens. */
+    String refusalToOpen(Step step) {
         if (step.phase() != sfo.protocol.plan.Phase.OPEN) {
             return "";
         }

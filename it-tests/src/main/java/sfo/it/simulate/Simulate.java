@@ -10,7 +10,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Runs the decisions under random schedules, and tells the shortest story of one that fails. */
+/** The simulator's command line. Runs random schedules, and prints a minimised version of the first that fails. */
 @Command(
         name = "simulate",
         description =
@@ -28,7 +28,7 @@ public final class Simulate implements Callable<Integer> {
                     + " on add planned moves, from " + World.FIRST_WITH_SPARES + " on have spares, and from "
                     + World.FIRST_AUTOMATIC + " on fail over automatically. Add " + World.WITH_UNITS_AND_DRILLS
                     + " to the last two for units and drills. From " + World.FIRST_INTERRUPTED
-                    + " on, faults strike during operations, and from " + World.FIRST_WITH_AILMENTS
+                    + " on, faults strike during operations, and from " + World.FIRST_WITH_HEALTH_FAULTS
                     + " on, disks, daemons and links fail. From " + World.FIRST_WITH_SHORT_LEASES
                     + " on, leases are short too. From " + World.FIRST_WITH_DELAYED_VOTES
                     + " on, votes are delayed. From " + World.FIRST_WITH_ADMINISTRATOR
@@ -39,7 +39,7 @@ public final class Simulate implements Callable<Integer> {
             names = "--break",
             paramLabel = "WAY",
             description = "with the decisions broken in one way: ${COMPLETION-CANDIDATES}")
-    private Optional<Mutation> broken = Optional.empty();
+    private Optional<Mutation> defect = Optional.empty();
 
     @Option(
             names = "--page",
@@ -52,10 +52,10 @@ public final class Simulate implements Callable<Integer> {
 
     private Simulate() {}
 
-    public static void main(String[] words) {
+    public static void main(String[] args) {
         System.exit(new CommandLine(new Simulate())
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                .execute(words));
+                .execute(args));
     }
 
     @Override
@@ -68,22 +68,23 @@ public final class Simulate implements Callable<Integer> {
             Trace.of(seed, seeds).forEach(System.out::println);
             return 0;
         }
-        Core core = broken.map(way -> way.core).orElseGet(Core::new);
+        Rules rules = defect.map(mutation -> mutation.rules).orElseGet(Rules::new);
         if (seeds == 1) {
-            Simulation.Result only = Simulation.run(core, seed);
-            tell(only);
+            Simulation.Result only = Simulation.run(rules, seed);
+            print(only);
             only.violation().ifPresent(violation -> System.out.println(violation.getMessage()));
             return only.violation().isPresent() ? 1 : 0;
         }
         long began = System.nanoTime();
         Tally tally = new Tally();
-        Optional<Simulation.Result> failed = Simulation.search(core, seed, seeds, tally);
+        Optional<Simulation.Result> failed = Simulation.search(rules, seed, seeds, tally);
         if (failed.isPresent()) {
-            tell(Simulation.shrink(core, failed.get()));
+            print(Simulation.shrink(rules, failed.get()));
             System.out.println("seed " + failed.get().seed() + ": "
                     + failed.get().violation().orElseThrow().getMessage()
                     + "; again: it-tests/bin/simulate --seeds 1 --seed "
-                    + failed.get().seed() + broken.map(way -> " --break " + way).orElse(""));
+                    + failed.get().seed()
+                    + defect.map(mutation -> " --break " + mutation).orElse(""));
             return 1;
         }
         System.out.printf(
@@ -97,10 +98,10 @@ public final class Simulate implements Callable<Integer> {
         return 0;
     }
 
-    private static void tell(Simulation.Result result) {
+    private static void print(Simulation.Result result) {
         System.out.println(result.members() + " appliances:");
         result.actions().forEach(action -> System.out.println("  " + action));
         System.out.println("what happened:");
-        result.story().forEach(line -> System.out.println("  " + line));
+        result.log().forEach(line -> System.out.println("  " + line));
     }
 }

@@ -21,22 +21,24 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.model.Terms;
 
 /**
- * One schedule: a group is made, things befall it, and in the end all is healed and has to come to rest. The same seed and
- * the same actions give the same run.
+ * Runs one schedule: creates the groups, injects the faults, repairs them, and checks that the groups settle. The same
+ * seed and actions always give the same run.
  */
 final class Simulation {
-    private static final long MADE = 15_000;
-    /** How long it may take to come to rest when all is healed, and how long it is watched from then on. */
-    private static final long QUIET = 100_000;
+    private static final long CREATED_BY = 15_000;
+    /**
+     * The time allowed for settling after the last repair. The groups must then stay settled for {@link #STABLE_FOR}.
+     */
+    private static final long SETTLE_LIMIT = 100_000;
 
-    private static final long REST = 15_000;
+    private static final long STABLE_FOR = 15_000;
 
     private Simulation() {}
 
     /**
      * How a run ended.
      *
-     * @param excused whether two servers, or lost writes, were for a while what an operator took upon himself
+     * @param excused whether an operator's action suspended the checks for split brain and lost writes
      * @param waits why it ended with a group that waits for an operator's decision, if it did
      * @param violation empty if everything held
      */
@@ -49,19 +51,19 @@ final class Simulation {
             int drills,
             int recoveries,
             boolean excused,
-            Optional<Wait> waits,
+            Optional<WaitReason> waits,
             Optional<World.Violation> violation,
             List<World.Line> lines) {
-        List<String> story() {
+        List<String> log() {
             return lines.stream().map(World.Line::toString).toList();
         }
     }
 
-    /** The first of those schedules in which something does not hold. */
-    static Optional<Result> search(Core core, long first, int count, Tally tally) {
+    /** Returns the first schedule in the range that violates an invariant. */
+    static Optional<Result> search(Rules rules, long first, int count, Tally tally) {
         return LongStream.range(first, first + count)
                 .parallel()
-                .mapToObj(seed -> run(core, seed))
+                .mapToObj(seed -> run(rules, seed))
                 .peek(tally::add)
                 .filter(result -> result.violation().isPresent())
                 .findFirst();
@@ -69,7 +71,7 @@ final class Simulation {
 
     private record Schedule(int members, List<Action> actions) {}
 
-    static Result run(Core core, long seed) {
+    static Result run(Rules rules, long seed) {
         long base = World.baseOf(seed);
         Schedule schedule = seed >= World.FIRST_WITH_DELAYED_VOTES && seed < World.FIRST_WITH_ADMINISTRATOR
                 ? new Schedule(DelayedVotes.VOTERS, DelayedVotes.schedule(new Random(seed)))
@@ -79,14 +81,14 @@ final class Simulation {
         int played = seed < World.FIRST_WITH_ADMINISTRATOR
                 ? actions.size()
                 : 1 + new SplittableRandom(~seed).nextInt(actions.size());
-        return run(core, seed, schedule.members(), actions.subList(0, played));
+        return run(rules, seed, schedule.members(), actions.subList(0, played));
     }
 
     private static Schedule schedule(long seed) {
         Random random = new Random(seed);
         int members = random.nextInt(3) > 0 ? 2 : 3 + random.nextInt(5);
-        if (seed >= World.FIRST_WITH_AILMENTS) {
-            return withAilments(seed, random);
+        if (seed >= World.FIRST_WITH_HEALTH_FAULTS) {
+            return withHealthFaults(seed, random);
         }
         if (seed >= World.FIRST_INTERRUPTED) {
             return new Schedule(World.hasWitness(seed) ? 2 : 3, InterruptedOperations.schedule(random));
@@ -94,49 +96,49 @@ final class Simulation {
         if (seed >= World.FIRST_WITH_SPARES) {
             return larger(seed, random);
         }
-        List<Action> story = Action.story(random, World.appliances(seed, members), 4 + random.nextInt(16));
-        List<Action> more = World.hasWitness(seed) ? Action.withTerms(random, story) : story;
-        if (World.isWhole(seed)) {
-            more = Action.withDisks(random, more, World.appliances(seed, members));
+        List<Action> actions = Action.randomSchedule(random, World.appliances(seed, members), 4 + random.nextInt(16));
+        List<Action> extended = World.hasWitness(seed) ? Action.withTerms(random, actions) : actions;
+        if (World.hasBackups(seed)) {
+            extended = Action.withDisks(random, extended, World.appliances(seed, members));
         }
-        if (World.fadesByHalves(seed)) {
-            more = Action.afterFading(random, more, members);
+        if (World.hasStagedPartition(seed)) {
+            extended = Action.afterStagedPartition(random, extended, members);
         }
         if (World.isCutApart(seed)) {
-            more = Action.afterACut(new Random(~seed), more);
+            extended = Action.afterACut(new Random(~seed), extended);
         }
         if (World.changesMembers(seed)) {
-            more = Action.withMembers(random, more, World.appliances(seed, members));
+            extended = Action.withMembers(random, extended, World.appliances(seed, members));
         }
-        if (World.diesOpening(seed)) {
-            more = Action.withOpenings(new Random(~seed), more, World.appliances(seed, members));
+        if (World.crashesOnOpen(seed)) {
+            extended = Action.withCrashesOnOpen(new Random(~seed), extended, World.appliances(seed, members));
         }
         if (World.hasMoves(seed)) {
-            more = Action.withMoves(random, more, members);
+            extended = Action.withMoves(random, extended, members);
         }
         if (World.changesInterfaces(seed)) {
-            more = Action.withInterfaceChanges(random, more, members);
+            extended = Action.withInterfaceChanges(random, extended, members);
         }
         if (World.hasMoves(seed) && seed % 3 == 1) {
-            more = Action.withGrowth(random, more);
+            extended = Action.withGrowth(random, extended);
         }
-        if (World.typesInHaste(seed)) {
-            more = Action.withHaste(new Random(~seed), more);
+        if (World.repeatsCommands(seed)) {
+            extended = Action.withRepeatedCommands(new Random(~seed), extended);
         }
         int groups = Group.count(seed);
-        return new Schedule(members, groups > 1 ? Action.among(random, more, groups) : more);
+        return new Schedule(members, groups > 1 ? Action.acrossGroups(random, extended, groups) : extended);
     }
 
-    /** No operator vouches for anything, so no lost write is excused. */
-    private static Schedule withAilments(long seed, Random random) {
+    /** Replaces the operator's judgement calls with moves, so that no lost write is excused. */
+    private static Schedule withHealthFaults(long seed, Random random) {
         int members = World.hasWitness(seed) || !World.isAutomatic(seed) ? 2 : 3;
         int nodes = World.appliances(seed, members);
-        List<Action> story = Action.story(random, nodes, 1 + random.nextInt(6)).stream()
-                .map(action -> Action.VOUCHING.contains(action.kind())
+        List<Action> actions = Action.randomSchedule(random, nodes, 1 + random.nextInt(6)).stream()
+                .map(action -> Action.JUDGEMENT_CALLS.contains(action.kind())
                         ? new Action(action.at(), Action.Kind.MOVE, action.node(), random.nextInt(members), 0)
                         : action)
                 .toList();
-        return new Schedule(members, Action.withAilments(random, story, members));
+        return new Schedule(members, Action.withHealthFaults(random, actions, members));
     }
 
     /** One group with a mirrored volume and at least three voters. */
@@ -146,49 +148,49 @@ final class Simulation {
                 ? 2 + random.nextInt(4) / 3
                 : 3 + random.nextInt(5) / 3 * random.nextInt(3);
         int nodes = World.appliances(seed, members);
-        List<Action> story = Action.story(random, nodes, 3 + random.nextInt(10));
-        if (World.isWhole(seed)) {
-            story = Action.withDisks(random, story, nodes);
+        List<Action> actions = Action.randomSchedule(random, nodes, 3 + random.nextInt(10));
+        if (World.hasBackups(seed)) {
+            actions = Action.withDisks(random, actions, nodes);
         }
         if (World.changesMembers(seed)) {
-            story = Action.withMembers(random, story, nodes);
+            actions = Action.withMembers(random, actions, nodes);
         }
         if (random.nextInt(3) == 0) {
-            story = Action.withMoves(random, story, members);
+            actions = Action.withMoves(random, actions, members);
         }
         if (members > 2 && (!automatic || random.nextInt(3) == 0)) {
-            story = Action.withSpares(random, story, members);
+            actions = Action.withSpares(random, actions, members);
         }
         if (automatic) {
-            story = Action.unattended(random, story, nodes);
+            actions = Action.unattended(random, actions, nodes);
         }
         if (automatic && seed % 10 == 9) {
-            story = Action.withClocksSetBack(random, story, nodes);
+            actions = Action.withClocksSetBack(random, actions, nodes);
         }
-        return new Schedule(members, World.hasUnitsAndDrills(seed) ? Action.withUnitChanges(random, story) : story);
+        return new Schedule(members, World.hasUnitsAndDrills(seed) ? Action.withUnitChanges(random, actions) : actions);
     }
 
-    static Result run(Core core, long seed, int members, List<Action> actions) {
-        World world = new World(core, World.baseOf(seed), members);
+    static Result run(Rules rules, long seed, int members, List<Action> actions) {
+        World world = new World(rules, World.baseOf(seed), members);
         Optional<World.Violation> violation = Optional.empty();
         try {
             long last = play(world, actions);
             if (seed >= World.FIRST_WITH_ADMINISTRATOR) {
                 world.runUntil(world.now() + last);
-                new Aftermath(world, seed).run();
+                new GuidedRecovery(world, seed).run();
             } else {
                 settle(world, last);
             }
-            if (world.sick && !world.attended && world.waits.isEmpty()) {
+            if (world.healthFaults && !world.attended && world.waits.isEmpty()) {
                 Liveness.check(world, seed);
                 settle(world, 0);
             }
             world.groups.forEach(group -> group.votes.check());
         } catch (World.Violation v) {
-            world.tell("!! " + v.getMessage());
+            world.log("!! " + v.getMessage());
             violation = Optional.of(v);
         } catch (RuntimeException e) {
-            world.tell("!! " + e);
+            world.log("!! " + e);
             World.Violation v = new World.Violation("crash", String.valueOf(e));
             v.initCause(e);
             violation = Optional.of(v);
@@ -204,10 +206,10 @@ final class Simulation {
                 world.excused,
                 world.waits,
                 violation,
-                world.story());
+                world.log());
     }
 
-    /** Returns how far ahead the last action is. */
+    /** Creates the groups, schedules the actions, and returns the delay of the last one. */
     private static long play(World world, List<Action> actions) {
         world.nodes.forEach(Node::powerOn);
         for (Group group : world.groups) {
@@ -216,69 +218,69 @@ final class Simulation {
             world.later(
                     2_000,
                     () -> group.on(group.definition().home())
-                            .types(new OperatorRequest.Create(group.definition(), Node.ROOT)));
+                            .submit(new OperatorRequest.Create(group.definition(), Node.ROOT)));
         }
-        world.runUntil(MADE);
+        world.runUntil(CREATED_BY);
         for (Action action : actions) {
-            world.later(action.at(), () -> befalls(world, action));
+            world.later(action.at(), () -> perform(world, action));
         }
         return actions.isEmpty() ? 0 : actions.get(actions.size() - 1).at();
     }
 
-    /** Heals everything after the last action, which is this far ahead. */
+    /** Repairs every fault after {@code last} milliseconds, and checks that the groups settle. */
     private static void settle(World world, long last) {
         world.later(last + 1_000, () -> heal(world));
-        long end = world.now() + last + QUIET;
-        long rested = world.now() + last + 1_000;
-        world.runUntil(rested);
-        while (world.now() < end && world.now() - rested < REST) {
+        long end = world.now() + last + SETTLE_LIMIT;
+        long settledSince = world.now() + last + 1_000;
+        world.runUntil(settledSince);
+        while (world.now() < end && world.now() - settledSince < STABLE_FOR) {
             world.runUntil(world.now() + 1_000);
-            rested = world.groups.stream().allMatch(Group::rests) ? rested : world.now();
+            settledSince = world.groups.stream().allMatch(Group::isSettled) ? settledSince : world.now();
         }
-        world.groups.forEach(Group::checkQuiet);
+        world.groups.forEach(Group::checkSettled);
     }
 
     static void heal(World world) {
-        world.tell("-- all is healed");
+        world.log("-- all is healed");
         world.network.heal();
         for (Node node : world.nodes) {
             node.thaw();
             node.powerOn();
             node.startAgent();
             node.stepsFail(0);
-            node.disksAreMended();
-            node.parts.forEach(part -> part.ailments.heal());
+            node.repairDisks();
+            node.participants.forEach(participant -> participant.faults.heal());
         }
     }
 
-    private static void befalls(World world, Action action) {
+    private static void perform(World world, Action action) {
         Node node = world.nodes.get(action.node());
-        Part part = node.parts.get(action.group());
-        String group = part.group.name();
+        Participant participant = node.participants.get(action.group());
+        String group = participant.group.name();
         switch (action.kind()) {
             case POWER_CUT -> node.powerCut();
             case POWER_ON -> node.powerOn();
-            case LOSE_JOURNAL -> node.losesJournal();
+            case LOSE_JOURNAL -> node.loseJournal();
             case KILL_AGENT -> node.killAgent();
             case START_AGENT -> node.startAgent();
             case FREEZE -> node.freeze();
             case THAW -> node.thaw();
             case CUT -> {
                 int network = action.number() % Network.COUNT;
-                world.tell("network " + network + ": " + node.name + " to " + World.name(action.other()) + " is cut");
+                world.log("network " + network + ": " + node.name + " to " + World.name(action.other()) + " is cut");
                 world.network.cut(network, action.node(), action.other());
             }
             case CUT_APART -> {
-                world.tell(node.name + " and " + World.name(action.other()) + " are cut apart");
+                world.log(node.name + " and " + World.name(action.other()) + " are cut apart");
                 world.network.cutApart(action.node(), action.other());
             }
             case DELAY -> world.network.delay(action.node(), action.other(), action.number() * 1_000L);
             case ISOLATE -> {
-                world.tell(node.name + " is isolated");
+                world.log(node.name + " is isolated");
                 world.network.isolate(action.node(), world.nodes.size());
             }
             case HEAL -> {
-                world.tell("the networks are healed");
+                world.log("the networks are healed");
                 world.network.heal();
             }
             case CLOCK_JUMP -> node.clockJumps((action.number() - 50) * 80_000L);
@@ -289,52 +291,55 @@ final class Simulation {
                 boolean now = action.number() % 2 == 0;
                 node.diskFails(1_000 + action.number() * 150L, now ? 1 : action.number() / 100.0);
             }
-            case DIES_AS_IT_OPENS -> node.diesWhenItOpens(action.number());
+            case DIES_AS_IT_OPENS -> node.crashOnNextOpen(action.number());
             case REPLICAS_FAIL -> node.replicasFail(1_000 + action.number() * 150L);
             case STEPS_FAIL -> {
-                world.tell("steps on " + node.name + " fail now and then");
+                world.log("steps on " + node.name + " fail now and then");
                 node.stepsFail(action.number() / 200.0);
             }
-            case FAILOVER -> part.types(failover(group, false, false));
-            case FAILOVER_ACCEPT_LOSS -> part.types(failover(group, true, false));
-            case FAILOVER_OVERRIDE -> part.types(failover(group, false, true));
-            case UNDO -> part.types(new OperatorRequest.Undo(new Requests.Undo(group, false, false), Node.ROOT));
+            case FAILOVER -> participant.submit(failover(group, false, false));
+            case FAILOVER_ACCEPT_LOSS -> participant.submit(failover(group, true, false));
+            case FAILOVER_OVERRIDE -> participant.submit(failover(group, false, true));
+            case UNDO ->
+                participant.submit(new OperatorRequest.Undo(new Requests.Undo(group, false, false), Node.ROOT));
             case UNDO_ACCEPT_LOSS ->
-                part.types(new OperatorRequest.Undo(new Requests.Undo(group, true, false), Node.ROOT));
-            case CHANGE_TERMS -> changeTerms(part.group, action.number());
-            case CHANGE_MEMBERS -> changeMembers(part.group, World.name(action.other()), action.number());
-            case CHANGE_INTERFACE -> changeInterface(part.group, action.number());
-            case REPLICA -> part.types(planned(group, Requests.Planned.Kind.REPLICA, World.name(action.other())));
+                participant.submit(new OperatorRequest.Undo(new Requests.Undo(group, true, false), Node.ROOT));
+            case CHANGE_TERMS -> changeTerms(participant.group, action.number());
+            case CHANGE_MEMBERS -> changeMembers(participant.group, World.name(action.other()), action.number());
+            case CHANGE_INTERFACE -> changeInterface(participant.group, action.number());
+            case REPLICA ->
+                participant.submit(planned(group, Requests.Planned.Kind.REPLICA, World.name(action.other())));
             case AUTO_ON ->
-                change(part.group, d -> d.withAutoFailover(Optional.of(AutoFailover.on(world.wall()))), "on");
-            case CHANGE_UNITS -> change(part.group, d -> Units.toggled(d, action.number()), "units changed");
+                change(participant.group, d -> d.withAutoFailover(Optional.of(AutoFailover.on(world.wall()))), "on");
+            case CHANGE_UNITS -> change(participant.group, d -> Units.toggled(d, action.number()), "units changed");
             case AILMENT ->
-                part.group
-                        .parts()
+                participant
+                        .group
+                        .participants()
                         .filter(it -> action.number() % 4 != 0 && it.isServing())
                         .findFirst()
-                        .orElse(part)
-                        .ailments
-                        .strike(Ailment.ALL.get(action.number() / 4 % Ailment.ALL.size()));
-            case GROW -> grow(part.group);
-            case MOVE -> part.types(planned(group, Requests.Planned.Kind.MOVE, World.name(action.other())));
+                        .orElse(participant)
+                        .faults
+                        .inject(HealthFault.ALL.get(action.number() / 4 % HealthFault.ALL.size()));
+            case GROW -> grow(participant.group);
+            case MOVE -> participant.submit(planned(group, Requests.Planned.Kind.MOVE, World.name(action.other())));
             case ADOPT ->
-                part.types(
-                        planned(group, Requests.Planned.Kind.ADOPT, part.claim().appliance()));
+                participant.submit(planned(
+                        group, Requests.Planned.Kind.ADOPT, participant.claim().appliance()));
             case MAINTENANCE_ON ->
-                part.types(planned(group, Requests.Planned.Kind.MAINTENANCE_ON, World.name(action.other())));
+                participant.submit(planned(group, Requests.Planned.Kind.MAINTENANCE_ON, World.name(action.other())));
             case MAINTENANCE_OFF ->
-                part.types(planned(group, Requests.Planned.Kind.MAINTENANCE_OFF, World.name(action.other())));
+                participant.submit(planned(group, Requests.Planned.Kind.MAINTENANCE_OFF, World.name(action.other())));
             case RESUME ->
-                part.types(new OperatorRequest.Resume(
+                participant.submit(new OperatorRequest.Resume(
                         Node.ROOT,
                         List.of(),
                         Optional.of("all others are off").filter(why -> action.number() % 2 == 0)));
             case RESOLVE -> {
-                if (part.needsOperator() || part.abstains()) {
-                    part.group.excuse("resolve on " + node.name);
+                if (participant.needsOperator() || participant.abstains()) {
+                    participant.group.excuse("resolve on " + node.name);
                 }
-                part.types(new OperatorRequest.Resolve(Node.ROOT));
+                participant.submit(new OperatorRequest.Resolve(Node.ROOT));
             }
         }
     }
@@ -358,44 +363,45 @@ final class Simulation {
         change(group, larger, "grown");
     }
 
-    /** Typed on the active appliance, if there is one. */
+    /** Submits the change on the active appliance, if there is one. */
     private static void change(Group group, UnaryOperator<GroupDefinition> change, String done) {
-        group.parts()
-                .filter(Part::isServing)
+        group.participants()
+                .filter(Participant::isServing)
                 .findFirst()
-                .ifPresent(part -> part.types(new OperatorRequest.Change(change, done, Node.ROOT)));
+                .ifPresent(participant -> participant.submit(new OperatorRequest.Change(change, done, Node.ROOT)));
     }
 
-    /** Another address, the active appliance's other NIC, or both. */
+    /** Changes the address, the active appliance's NIC, or both. */
     private static void changeInterface(Group group, int number) {
         Cidr address = Cidr.parse("10.0." + (1 + number) + "." + (100 + group.number) + "/24");
-        group.parts().filter(Part::isServing).findFirst().ifPresent(part -> {
+        group.participants().filter(Participant::isServing).findFirst().ifPresent(participant -> {
             Requests.InterfaceChange change = new Requests.InterfaceChange(
                     group.name(),
                     "fo0",
                     number % 3 == 0 ? List.of() : List.of(address),
                     Optional.empty(),
                     Optional.empty(),
-                    number % 3 == 1 ? Map.of() : Map.of(part.name, new Nic("eth" + number, Nic.Use.SHARED)),
+                    number % 3 == 1 ? Map.of() : Map.of(participant.name, new Nic("eth" + number, Nic.Use.SHARED)),
                     false);
-            part.types(
+            participant.submit(
                     new OperatorRequest.Change(d -> InterfaceRules.changed(d, change), "interface changed", Node.ROOT));
         });
     }
 
-    /** One more, one less, or, most often, one in the place of {@code other}; now and then whoever needs to know of it. */
+    /** Adds a member, removes one or, most often, replaces {@code other}. One change in ten uses an override. */
     private static void changeMembers(Group group, String other, int number) {
-        Optional<Part> holder = group.parts().filter(Part::isServing).findFirst();
+        Optional<Participant> holder =
+                group.participants().filter(Participant::isServing).findFirst();
         if (holder.isEmpty()) {
             return;
         }
-        Part on = holder.get();
+        Participant on = holder.get();
         List<String> members = on.definition().orElseThrow().members();
         Optional<String> out =
                 members.stream().filter(member -> !member.equals(on.name)).max(Comparator.comparing(other::equals));
-        Optional<String> in = group.parts()
-                .filter(part -> !members.contains(part.name) && group.mayJoin(part, on))
-                .map(part -> part.name)
+        Optional<String> in = group.participants()
+                .filter(participant -> !members.contains(participant.name) && group.mayJoin(participant, on))
+                .map(participant -> participant.name)
                 .findFirst();
         boolean adds = number % 4 == 0 && (!group.hasVolume() || members.size() > 2);
         boolean removes = number % 4 == 1 && members.size() > 2;
@@ -428,8 +434,8 @@ final class Simulation {
                 Node.ROOT);
     }
 
-    /** A failing story made as short as it gets while it still fails the same way. */
-    static Result shrink(Core core, Result failed) {
+    /** Removes actions from a failing schedule as long as it still violates the same invariant. */
+    static Result shrink(Rules rules, Result failed) {
         Result shortest = failed;
         String invariant = failed.violation().orElseThrow().invariant;
         boolean shorter = true;
@@ -438,7 +444,7 @@ final class Simulation {
             for (int i = 0; i < shortest.actions().size(); i++) {
                 List<Action> less = new ArrayList<>(shortest.actions());
                 less.remove(i);
-                Result again = run(core, shortest.seed(), shortest.members(), List.copyOf(less));
+                Result again = run(rules, shortest.seed(), shortest.members(), List.copyOf(less));
                 if (again.violation().filter(v -> v.invariant.equals(invariant)).isPresent()) {
                     shortest = again;
                     shorter = true;

@@ -4,14 +4,14 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Of many schedules, run side by side: how much they tried, and how often an operator's word stood in for an invariant. */
+/** Thread-safe totals over many schedules: what they exercised, and how often an operator's action excused a check. */
 final class Tally {
     private final LongAdder schedules = new LongAdder();
     private final LongAdder events = new LongAdder();
     private final LongAdder excused = new LongAdder();
     private final LongAdder unsettled = new LongAdder();
 
-    private final Map<Wait, Long> causes = new ConcurrentSkipListMap<>();
+    private final Map<WaitReason, Long> causes = new ConcurrentSkipListMap<>();
 
     private final LongAdder automatic = new LongAdder();
     private final LongAdder drills = new LongAdder();
@@ -31,12 +31,12 @@ final class Tally {
         });
     }
 
-    /** Part of the schedules that were on an operator's word for a while: 0 to 1. */
+    /** The fraction of schedules in which an operator's action excused a check. */
     double excused() {
         return excused.doubleValue() / schedules.sum();
     }
 
-    /** Part of the schedules that ended with a group that waits for an operator: 0 to 1. */
+    /** The fraction of schedules that ended with a group waiting for an operator. */
     double unsettled() {
         return unsettled.doubleValue() / schedules.sum();
     }

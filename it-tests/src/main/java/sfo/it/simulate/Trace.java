@@ -20,7 +20,7 @@ import sfo.protocol.peer.GroupMessage;
  * A digest of the journal events, peer messages, exit codes and reason codes of one schedule, with their times. Equal
  * digests before and after a refactoring show that it changed no behaviour.
  */
-final class Trace extends Core {
+final class Trace extends Rules {
     private long digest;
 
     /** One line for each seed. */

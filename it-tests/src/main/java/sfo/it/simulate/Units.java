@@ -11,12 +11,12 @@ import sfo.protocol.plan.Resource;
 final class Units {
     private static final List<String> ALL = List.of("db.service", "app.service", "cache.service");
 
-    private final Part part;
+    private final Participant participant;
     private final List<String> running = new ArrayList<>();
     private boolean namespace;
 
-    Units(Part part) {
-        this.part = part;
+    Units(Participant participant) {
+        this.participant = participant;
     }
 
     static GroupDefinition added(GroupDefinition group) {
@@ -32,7 +32,9 @@ final class Units {
     void applied(Resource resource) {
         namespace |= resource instanceof Resource.GroupHost;
         if (resource instanceof Resource.SystemdUnit started && !running.contains(started.unit())) {
-            require(namespace && part.isMounted(), "starts " + started.unit() + " without its mount or namespace");
+            require(
+                    namespace && participant.isMounted(),
+                    "starts " + started.unit() + " without its mount or namespace");
             running.add(started.unit());
         } else if (resource instanceof Resource.OpenInterface) {
             require(running.containsAll(defined()), "opens with " + running + " instead of " + defined());
@@ -55,16 +57,18 @@ final class Units {
 
     void checkAtRest(boolean active) {
         Set<String> wanted = active ? Set.copyOf(defined()) : Set.of();
-        require(part.abstains() || wanted.equals(Set.copyOf(running)), "runs " + running + " instead of " + wanted);
+        require(
+                participant.abstains() || wanted.equals(Set.copyOf(running)),
+                "runs " + running + " instead of " + wanted);
     }
 
     private List<String> defined() {
-        return part.definition().map(GroupDefinition::units).orElse(List.of());
+        return participant.definition().map(GroupDefinition::units).orElse(List.of());
     }
 
     private void require(boolean holds, String otherwise) {
         if (!holds) {
-            throw new World.Violation("units", part.name + " " + otherwise);
+            throw new World.Violation("units", participant.name + " " + otherwise);
         }
     }
 }

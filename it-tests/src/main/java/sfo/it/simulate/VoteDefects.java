@@ -21,9 +21,9 @@ import sfo.protocol.peer.GroupMessage.Propose;
 final class VoteDefects {
     private VoteDefects() {}
 
-    /** The owner takes its own record for a majority's. */
-    static Core releasingEarly() {
-        return new Core() {
+    /** The owner acts on its replica record before a majority has stored it. */
+    static Rules releasingEarly() {
+        return new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 return super.member(me, Mutation.seeing(state, d -> d, state.autoStop(), true), memory, now, input);
@@ -32,8 +32,8 @@ final class VoteDefects {
     }
 
     /** The owner sees a synchronous mirror as soon as the standby responds. */
-    static Core clearingEarly() {
-        return new Core() {
+    static Rules clearingEarly() {
+        return new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 Input seen = input;
@@ -61,8 +61,8 @@ final class VoteDefects {
     }
 
     /** Voters grant a proposal with this basis whatever they have stored, and pass no record on. */
-    static Core ignoringRecords(Propose.Basis basis) {
-        return new Core() {
+    static Rules ignoringRecords(Propose.Basis basis) {
+        return new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 Input seen = input instanceof Input.Received in
@@ -91,8 +91,8 @@ final class VoteDefects {
         };
     }
 
-    static Core ignoringWhatWasProposed() {
-        return new Core() {
+    static Rules ignoringWhatWasProposed() {
+        return new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 Input seen = input instanceof Input.Received in && in.message() instanceof GroupMessage.Acknowledge a

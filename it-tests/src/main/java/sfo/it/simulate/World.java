@@ -16,14 +16,14 @@ import java.util.UUID;
 import sfo.protocol.model.BackupHeader;
 import sfo.protocol.model.ConfigBackup;
 
-/** Virtual time, the appliances, what lies between them, and the groups that they share. */
+/** The state of one simulation: virtual time, appliances, networks and groups. */
 final class World {
     static final long FIRST_WITH_MOVES = 1_000_000_000L;
 
     static final long FIRST_WITH_SPARES = 2_000_000_000L;
     static final long FIRST_AUTOMATIC = 3_000_000_000L;
     static final long FIRST_INTERRUPTED = 4_000_000_000L;
-    static final long FIRST_WITH_AILMENTS = 5_000_000_000L;
+    static final long FIRST_WITH_HEALTH_FAULTS = 5_000_000_000L;
     static final long FIRST_WITH_SHORT_LEASES = 6_000_000_000L;
     static final long FIRST_WITH_DELAYED_VOTES = 7_000_000_000L;
     static final long FIRST_WITH_ADMINISTRATOR = 8_000_000_000L;
@@ -33,9 +33,9 @@ final class World {
 
     static final long FIRST_WITH_UNITS_AND_DRILLS = FIRST_WITH_SPARES + WITH_UNITS_AND_DRILLS;
     private static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
-    private static final int STORY_LINES = 400;
+    private static final int LOG_LINES = 400;
 
-    /** Something that has to hold does not. */
+    /** A violated invariant. */
     static final class Violation extends RuntimeException {
         private static final long serialVersionUID = 1;
         final String invariant;
@@ -53,7 +53,7 @@ final class World {
         }
     }
 
-    /** Of the story: made readable only for who reads it. */
+    /** A log entry, formatted only when it is printed. */
     record Line(long at, String what) {
         @Override
         public String toString() {
@@ -61,12 +61,12 @@ final class World {
         }
     }
 
-    final Core core;
+    final Rules rules;
     final Random random;
     final Network network = new Network();
     final List<Node> nodes = new ArrayList<>();
     final List<Group> groups;
-    /** Whether there is an appliance more, which is no member and may vote; it comes after the members. */
+    /** Whether an extra appliance, numbered after the members, can act as a witness. */
     final boolean witness;
 
     final String witnessName;
@@ -74,26 +74,29 @@ final class World {
     final boolean probes;
     /** Whether a group of three or more has a mirrored volume. */
     final boolean spares;
-    /** Whether failovers are automatic. No operator then vouches for anything, so every invariant holds without excuse. */
+    /** Whether failovers are automatic. No violation is then excused. */
     final boolean automatic;
-    /** Whether appliances fall ill and probe their health. Where nothing is automatic, an operator follows their advice. */
-    final boolean sick;
+    /**
+     * Whether health faults and probes are simulated. Without automatic failover, an operator follows the agents'
+     * advice.
+     */
+    final boolean healthFaults;
     /** Whether each appliance has a fence device for all others. */
     final boolean fences;
 
-    /** Whether appliances greet one another beside their groups, keep config backups, and have disks that fail. */
-    final boolean whole;
-    /** Every config backup that any appliance made, to the letter. */
-    final Set<ConfigBackup> made = new HashSet<>();
-    /** Those that were read and found good, and headers that were: what is the same to the letter is so again. */
-    final Map<ConfigBackup, Backups.Loaded> read = new HashMap<>();
+    /** Whether hellos, config backups and failing journal disks are simulated. */
+    final boolean backups;
+    /** Every config backup exactly as its appliance created it. */
+    final Set<ConfigBackup> authenticBackups = new HashSet<>();
+    /** Caches verified backups, as {@link #headers} caches parsed headers. */
+    final Map<ConfigBackup, Backups.Loaded> verifiedBackups = new HashMap<>();
 
     final Map<String, BackupHeader> headers = new HashMap<>();
 
     private final PriorityQueue<Event> events = new PriorityQueue<>();
-    private final Deque<Line> story = new ArrayDeque<>();
+    private final Deque<Line> log = new ArrayDeque<>();
     /** In a fifth of the automatic schedules, the heartbeats lack the vote until this time, so the timing rule applies. */
-    private final long olderUntil;
+    private final long upgradeAt;
 
     private long now;
     private long order;
@@ -105,25 +108,25 @@ final class World {
     int automaticHandovers;
     int manualMoves;
     int drills;
-    /** How often a group was served again after an ailment, within the bound, or by following advice. */
+    /** How often a group was served again after a health fault, within the bound, or by following advice. */
     int recoveries;
-    /** Whether any group was on an operator's word for a while. */
+    /** Whether an operator's action has excused a check in any group. */
     boolean excused;
     /** Why a group waits for an operator in the end, if one does. */
-    Optional<Wait> waits = Optional.empty();
+    Optional<WaitReason> waits = Optional.empty();
 
-    World(Core core, long seed, int members) {
-        this.core = core;
+    World(Rules rules, long seed, int members) {
+        this.rules = rules;
         this.random = new Random(seed);
         this.witness = hasWitness(seed);
         this.witnessName = name(members);
-        this.sick = seed >= FIRST_WITH_AILMENTS;
-        this.probes = sick || changesInterfaces(seed) || hasUnitsAndDrills(seed);
+        this.healthFaults = seed >= FIRST_WITH_HEALTH_FAULTS;
+        this.probes = healthFaults || changesInterfaces(seed) || hasUnitsAndDrills(seed);
         this.spares = seed >= FIRST_WITH_SPARES;
         this.automatic = isAutomatic(seed);
         this.fences = automatic && seed % 3 != 0;
-        this.olderUntil = automatic && seed % 500 >= WITH_TIMING_RULE ? (seed % 7 < 2 ? 40_000 : Long.MAX_VALUE) : 0;
-        this.whole = isWhole(seed);
+        this.upgradeAt = automatic && seed % 500 >= WITH_TIMING_RULE ? (seed % 7 < 2 ? 40_000 : Long.MAX_VALUE) : 0;
+        this.backups = hasBackups(seed);
         this.groups = Group.all(this, seed, members);
         for (int i = 0; i < appliances(seed, members); i++) {
             nodes.add(new Node(this, i));
@@ -141,41 +144,43 @@ final class World {
     }
 
     static boolean isAutomatic(long seed) {
-        return seed >= FIRST_AUTOMATIC && (seed < FIRST_WITH_AILMENTS || seed % 5 >= 2);
+        return seed >= FIRST_AUTOMATIC && (seed < FIRST_WITH_HEALTH_FAULTS || seed % 5 >= 2);
     }
 
-    /** And whether who votes, and the lease, change. */
+    /** Schedules with a witness also change the voters and the lease. */
     static boolean hasWitness(long seed) {
         return seed >= FIRST_AUTOMATIC ? seed % 2 == 0 : Math.floorMod(seed, 10) == 4 || Math.floorMod(seed, 10) == 8;
     }
 
-    /** Those with several groups, and of twenty one more: the stories of the others stay what they are. */
-    static boolean isWhole(long seed) {
+    /** True for schedules with several groups, and for another one in twenty. */
+    static boolean hasBackups(long seed) {
         return Group.count(seed) > 1 || Math.floorMod(seed / 10, 20) == 6;
     }
 
-    /** Of ten one in which an appliance dies as an address opens there. */
-    static boolean diesOpening(long seed) {
+    /** In one schedule in ten, an appliance crashes as its address opens. */
+    static boolean crashesOnOpen(long seed) {
         return Math.floorMod(seed / 10, 10) == 3;
     }
 
-    /** Of ten one in which operators type twice, and in the wrong order. */
-    static boolean typesInHaste(long seed) {
+    /** In one schedule in ten, operators repeat commands and run them out of order. */
+    static boolean repeatsCommands(long seed) {
         return Math.floorMod(seed / 10, 10) == 1;
     }
 
-    /** Of ten one with an appliance more, the last, that is no member at first, and members that change. */
+    /** One manual schedule in ten changes the members, and has an extra appliance that can join. */
     static boolean changesMembers(long seed) {
         long kind = Math.floorMod(seed / 10, 20);
         return seed < FIRST_AUTOMATIC && (kind == 7 || kind == 18);
     }
 
-    /** Of forty one in which half of the others lose sight of a holder with a lease long before the rest. */
-    static boolean fadesByHalves(long seed) {
+    /**
+     * In one schedule in forty, half of the members lose contact with a leased active appliance long before the rest.
+     */
+    static boolean hasStagedPartition(long seed) {
         return Math.floorMod(seed, 10) == 6 && List.of(5L, 8L, 10L, 12L, 17L).contains(Math.floorMod(seed / 10, 20L));
     }
 
-    /** Of a hundred one in which a pair with a lease and a witness is cut apart, and the witness hears both. */
+    /** In one schedule in a hundred, two members with a lease are partitioned while the witness hears both. */
     static boolean isCutApart(long seed) {
         return Math.floorMod(seed, 100) == 54;
     }
@@ -208,7 +213,7 @@ final class World {
     }
 
     boolean isBeforeUpgrade() {
-        return now < olderUntil;
+        return now < upgradeAt;
     }
 
     // --- time
@@ -225,7 +230,7 @@ final class World {
         events.add(new Event(now + millis, order++, run));
     }
 
-    int dice(int sides) {
+    int randomInt(int sides) {
         return random.nextInt(sides);
     }
 
@@ -253,13 +258,13 @@ final class World {
         now = end;
     }
 
-    // --- between agents
+    // --- messages
 
-    /** Lost now and then, or late, or twice; what is late comes after what was sent later. */
-    void carry(Node from, Node to, Runnable arrives) {
+    /** Delivers a message, which may be lost, delayed, duplicated or reordered. */
+    void deliver(Node from, Node to, Runnable arrives) {
         int copies = mishap(0.02) ? 0 : mishap(0.02) ? 2 : 1;
         for (int i = 0; i < copies; i++) {
-            long delay = mishap(0.02) ? dice(4_000) : 1 + dice(40);
+            long delay = mishap(0.02) ? randomInt(4_000) : 1 + randomInt(40);
             if (reaches(from, to)) {
                 later(delay + network.delayOf(from.number, to.number), () -> {
                     if (reaches(from, to)) {
@@ -270,22 +275,22 @@ final class World {
         }
     }
 
-    /** The schedules without ailments keep the agents on one network, as if they had no second one. */
+    /** The schedules without health faults keep the agents on one network, as if they had no second one. */
     private boolean reaches(Node from, Node to) {
         return network.passes(Network.LAN, from.number, to.number)
-                || (sick && network.bothWays(Network.STORAGE, from.number, to.number));
+                || (healthFaults && network.bothWays(Network.STORAGE, from.number, to.number));
     }
 
-    // --- the story
+    // --- log
 
-    void tell(String line) {
-        story.add(new Line(now, line));
-        if (story.size() > STORY_LINES) {
-            story.remove();
+    void log(String line) {
+        log.add(new Line(now, line));
+        if (log.size() > LOG_LINES) {
+            log.remove();
         }
     }
 
-    List<Line> story() {
-        return List.copyOf(story);
+    List<Line> log() {
+        return List.copyOf(log);
     }
 }

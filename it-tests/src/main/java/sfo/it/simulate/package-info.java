@@ -1,6 +1,6 @@
 /**
- * The decisions under random schedules: appliances, a network, mirrors, clients and operators in virtual time, all from one
- * seed; the rules are the product's own, and I1 to I4 and I6 to I8 are checked.
+ * A deterministic simulation of appliances, networks, mirrors, clients and operators in virtual time. It runs the
+ * product's rules under random schedules, and checks the invariants I1 to I4 and I6 to I8.
  */
 @NullMarked
 package sfo.it.simulate;

@@ -15,14 +15,14 @@ import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.testing.HostTest;
 
-/** Has Spin search every state of the model beside ADR 0011. */
+/** Checks the model of ADR 0011 exhaustively with Spin. */
 @HostTest
 @Timeout(300)
 class ReplicaVoteModelTest {
     private static final Path MODEL = Path.of("../agent/docs/adr/0011-replica-vote.pml");
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void noReplicaThatLacksAWriteIsElected() throws Exception {
@@ -37,13 +37,13 @@ class ReplicaVoteModelTest {
 
     private String search(String variant) throws Exception {
         Labs.assumePossible("spin", "gcc");
-        Files.copy(MODEL, folder.resolve("model.pml"));
+        Files.copy(MODEL, directory.resolve("model.pml"));
         return new Exec()
                 .need(
                         Call.within(Duration.ofMinutes(4)),
                         "env",
                         "-C",
-                        folder.toString(),
+                        directory.toString(),
                         "spin",
                         "-D" + variant,
                         "-run",

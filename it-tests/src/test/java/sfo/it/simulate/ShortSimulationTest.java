@@ -15,11 +15,11 @@ class ShortSimulationTest {
                 World.FIRST_WITH_SPARES,
                 World.FIRST_AUTOMATIC,
                 World.FIRST_INTERRUPTED,
-                World.FIRST_WITH_AILMENTS,
+                World.FIRST_WITH_HEALTH_FAULTS,
                 World.FIRST_WITH_ADMINISTRATOR
             })
     void theInvariantsHold(long firstSeed) {
-        assertThat(Simulation.search(new Core(), firstSeed, 5, new Tally()).flatMap(Simulation.Result::violation))
+        assertThat(Simulation.search(new Rules(), firstSeed, 5, new Tally()).flatMap(Simulation.Result::violation))
                 .isEmpty();
     }
 }

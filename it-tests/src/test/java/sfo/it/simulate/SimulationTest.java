@@ -30,7 +30,7 @@ import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage;
 import sfo.testing.LongTest;
 
-/** I1 to I4, I6 to I8: under random schedules everything holds, and what is broken on purpose is found. */
+/** Checks that I1 to I4 and I6 to I8 hold under random schedules, and that every deliberate defect is detected. */
 @Timeout(600)
 @LongTest
 class SimulationTest {
@@ -40,54 +40,54 @@ class SimulationTest {
 
     private static final int SEARCH = 4000;
     private static final Path PAGE = Path.of("docs/invariants.md");
-    private static final String AGAIN = "the decisions have changed; write the page again, as it says itself";
+    private static final String REGENERATE = "the decisions have changed; write the page again, as it says itself";
 
     @Test
-    void everythingHolds() {
+    void invariantsHold() {
         assertEverythingHolds(SCHEDULES);
     }
 
     @Test
-    void everythingHoldsWithPlannedMoves() {
+    void invariantsHoldWithPlannedMoves() {
         assertEverythingHoldsWithMoves(SCHEDULES / 3);
     }
 
     @Test
-    void everythingHoldsWithSparesAndAutomaticFailover() {
+    void invariantsHoldWithSparesAndAutomaticFailover() {
         assertEverythingHoldsInLargerGroups(SCHEDULES / 3);
     }
 
     @Test
-    void everythingHoldsWithUnitsAndDrills() {
+    void invariantsHoldWithUnitsAndDrills() {
         assertEverythingHoldsWithUnitsAndDrills(SCHEDULES / 10);
     }
 
     private static void assertEverythingHoldsWithUnitsAndDrills(int schedules) {
         Tally tally = new Tally();
         for (long first : List.of(World.FIRST_WITH_SPARES, World.FIRST_AUTOMATIC)) {
-            assertThat(Simulation.search(new Core(), first + World.WITH_UNITS_AND_DRILLS, schedules, tally)
-                            .map(SimulationTest::story))
+            assertThat(Simulation.search(new Rules(), first + World.WITH_UNITS_AND_DRILLS, schedules, tally)
+                            .map(SimulationTest::describeFailure))
                     .isEmpty();
         }
         assertThat(tally.drills()).as("%s", tally).isGreaterThan(schedules);
     }
 
     @Test
-    void aGroupIsServedAgainAfterEveryAilmentAndNoAdviceIsRefused() {
-        int schedules = 30 * (Ailment.values().length + 1);
+    void recoversFromEveryHealthFaultWithoutRefusingItsOwnAdvice() {
+        int schedules = 30 * (HealthFault.values().length + 1);
         Tally tally = new Tally();
-        assertThat(Simulation.search(new Core(), World.FIRST_WITH_AILMENTS, schedules, tally)
-                        .map(SimulationTest::story))
+        assertThat(Simulation.search(new Rules(), World.FIRST_WITH_HEALTH_FAULTS, schedules, tally)
+                        .map(SimulationTest::describeFailure))
                 .isEmpty();
         assertThat(tally.recoveries()).as("%s", tally).isGreaterThan(schedules / 2);
     }
 
     @Test
-    void thereIsAWayOutPredictionsHoldAndPlannedOperationsKeepTheService() {
+    void adviceRestoresServiceAndDryRunsPredictResults() {
         int schedules = 100;
         Tally tally = new Tally();
-        assertThat(Simulation.search(new Core(), World.FIRST_WITH_ADMINISTRATOR, schedules, tally)
-                        .map(SimulationTest::story))
+        assertThat(Simulation.search(new Rules(), World.FIRST_WITH_ADMINISTRATOR, schedules, tally)
+                        .map(SimulationTest::describeFailure))
                 .isEmpty();
         assertThat(tally.recoveries()).as("%s", tally).isGreaterThan(schedules / 4);
     }
@@ -95,7 +95,7 @@ class SimulationTest {
     private static void assertEverythingHoldsInLargerGroups(int schedules) {
         Tally tally = new Tally();
         for (long first : List.of(World.FIRST_WITH_SPARES, World.FIRST_AUTOMATIC, World.FIRST_INTERRUPTED)) {
-            assertThat(Simulation.search(new Core(), first, schedules, tally).map(SimulationTest::story))
+            assertThat(Simulation.search(new Rules(), first, schedules, tally).map(SimulationTest::describeFailure))
                     .isEmpty();
         }
         assertThat(tally.automaticFailovers()).as("%s", tally).isGreaterThan(schedules / 4);
@@ -136,19 +136,19 @@ class SimulationTest {
                 8_000_002_635L,
                 8_000_007_100L
             })
-    void schedulesThatOnceFailedHold(long seed) {
-        assertThat(Simulation.run(new Core(), seed).violation()).isEmpty();
+    void invariantsHoldForRegressionSeeds(long seed) {
+        assertThat(Simulation.run(new Rules(), seed).violation()).isEmpty();
     }
 
     /** Moves the group from a to b, with a fault of b at each of 20 moments. Seeds that are 6 apart have the same kind of group. */
-    private static List<Simulation.Result> interruptedMoves(Core core, long seed, LongFunction<List<Action>> faults) {
+    private static List<Simulation.Result> interruptedMoves(Rules rules, long seed, LongFunction<List<Action>> faults) {
         return LongStream.range(55, 75)
                 .mapToObj(tenths -> Stream.concat(
                                 Stream.of(new Action(5_000, Action.Kind.MOVE, 0, 1, 0)),
                                 faults.apply(100 * tenths).stream())
                         .toList())
-                .flatMap(story ->
-                        LongStream.of(seed, seed + 6, seed + 12).mapToObj(same -> Simulation.run(core, same, 2, story)))
+                .flatMap(actions -> LongStream.of(seed, seed + 6, seed + 12)
+                        .mapToObj(same -> Simulation.run(rules, same, 2, actions)))
                 .toList();
     }
 
@@ -159,33 +159,33 @@ class SimulationTest {
                 new Action(70_000, Action.Kind.HEAL, 0, 0, 0));
     }
 
-    private static boolean tells(Simulation.Result result, String text) {
-        return result.story().stream().anyMatch(line -> line.contains(text));
+    private static boolean logContains(Simulation.Result result, String text) {
+        return result.log().stream().anyMatch(line -> line.contains(text));
     }
 
     /** The receiver still reaches its clients. Its permit outlasts the time for which it holds writes back. */
     @ParameterizedTest
     @ValueSource(longs = {3_000_000_402L, 3_000_000_404L, 3_000_000_412L})
     void underTheTimingRuleAGiverWaitsForAReceiverThatIsCutOff(long seed) {
-        assertThat(interruptedMoves(new Core(), seed, SimulationTest::cutOff))
+        assertThat(interruptedMoves(new Rules(), seed, SimulationTest::cutOff))
                 .allMatch(result -> result.violation().isEmpty())
-                .anyMatch(result -> tells(result, "cannot determine whether"));
+                .anyMatch(result -> logContains(result, "cannot determine whether"));
     }
 
-    /** With a lease, with both, and with fence devices. */
+    /** The seeds select a lease, a lease with fence devices, and fence devices alone. */
     @ParameterizedTest
     @ValueSource(longs = {3_000_000_000L, 3_000_000_002L, 3_000_000_004L})
     void underTheVoteAGiverTakesTheGroupBackFromAReceiverThatIsCutOff(long seed) {
-        assertThat(interruptedMoves(new Core(), seed, SimulationTest::cutOff))
+        assertThat(interruptedMoves(new Rules(), seed, SimulationTest::cutOff))
                 .allMatch(
                         result -> result.violation().isEmpty() && result.waits().isEmpty())
-                .anyMatch(result -> tells(result, "the handover permit expired, and b is confirmed down"));
+                .anyMatch(result -> logContains(result, "the handover permit expired, and b is confirmed down"));
     }
 
     /** The receiver had served, and its report to the giver was lost. */
     @Test
     void aMoveEndsWithoutAnOperatorAfterBothAppliancesHaveRebooted() {
-        Simulation.Result result = Simulation.run(new Core(), 4_080_000_252L);
+        Simulation.Result result = Simulation.run(new Rules(), 4_080_000_252L);
         assertThat(result.violation()).isEmpty();
         assertThat(result.waits()).isEmpty();
     }
@@ -197,9 +197,9 @@ class SimulationTest {
                 new Action(at, Action.Kind.CUT_APART, 1, 0, 0),
                 new Action(15_000, Action.Kind.POWER_CUT, 1, 0, 0),
                 new Action(70_000, Action.Kind.HEAL, 0, 0, 0));
-        assertThat(interruptedMoves(new Core(), fenced, faults))
+        assertThat(interruptedMoves(new Rules(), fenced, faults))
                 .allMatch(result -> result.violation().isEmpty());
-        Core careless = VoteDefects.ignoringRecords(GroupMessage.Propose.Basis.HANDOVER);
+        Rules careless = VoteDefects.ignoringRecords(GroupMessage.Propose.Basis.HANDOVER);
         assertThat(interruptedMoves(careless, fenced, faults))
                 .anyMatch(result ->
                         result.violation().filter(v -> v.invariant.equals("I4")).isPresent());
@@ -209,7 +209,7 @@ class SimulationTest {
     @ParameterizedTest
     @ValueSource(ints = {35, 60, 90})
     void aClockThatWasSetBackDoesNotMakeAnOldReplicaLookCurrent(int seconds) {
-        List<Action> story = List.of(
+        List<Action> actions = List.of(
                 new Action(5_000, Action.Kind.KILL_AGENT, 1, 0, 0),
                 new Action(5_000, Action.Kind.CUT, 0, 1, Network.STORAGE),
                 new Action(30_000, Action.Kind.POWER_CUT, 0, 0, 0),
@@ -218,9 +218,9 @@ class SimulationTest {
                 new Action(5_000 + seconds * 1_000L, Action.Kind.FAILOVER, 1, 0, 0),
                 new Action(120_000, Action.Kind.FAILOVER, 1, 0, 0));
         for (long seed : List.of(0L, 1L, 2L, 3L)) {
-            Simulation.Result result = Simulation.run(new Core(), seed, 2, story);
+            Simulation.Result result = Simulation.run(new Rules(), seed, 2, actions);
             assertThat(result.violation()).as("seed %d", seed).isEmpty();
-            assertThat(result.story())
+            assertThat(result.log())
                     .filteredOn(line -> line.contains("b answers failover"))
                     .hasSize(2)
                     .allMatch(line -> line.contains("MIRROR-BEHIND"));
@@ -229,7 +229,7 @@ class SimulationTest {
 
     @Test
     void anApplianceThatDiedInAnUndoAndReturnsCutOffDoesNotOutrankItsSuccessor() {
-        List<Action> story = List.of(
+        List<Action> actions = List.of(
                 new Action(1_000, Action.Kind.POWER_CUT, 0, 0, 0),
                 new Action(5_000, Action.Kind.FAILOVER, 1, 0, 0),
                 new Action(12_000, Action.Kind.POWER_ON, 0, 0, 0),
@@ -239,29 +239,29 @@ class SimulationTest {
                 new Action(60_000, Action.Kind.ISOLATE, 1, 0, 0),
                 new Action(61_000, Action.Kind.POWER_ON, 1, 0, 0),
                 new Action(100_000, Action.Kind.HEAL, 1, 0, 0));
-        Simulation.Result result = Simulation.run(new Core(), 2, 2, story);
+        Simulation.Result result = Simulation.run(new Rules(), 2, 2, actions);
         assertThat(result.violation()).isEmpty();
-        assertThat(result.story())
+        assertThat(result.log())
                 .anyMatch(line -> line.contains("a answers failover: DONE"))
                 .noneMatch(line -> line.contains("a g-3: TurnedBack"));
     }
 
     private static void assertEverythingHoldsWithMoves(int schedules) {
-        assertThat(Simulation.search(new Core(), World.FIRST_WITH_MOVES, schedules, new Tally())
-                        .map(SimulationTest::story))
+        assertThat(Simulation.search(new Rules(), World.FIRST_WITH_MOVES, schedules, new Tally())
+                        .map(SimulationTest::describeFailure))
                 .isEmpty();
     }
 
     /** The receiver of a move serves without its mirror and dies, while the giver's agent restarts. */
     @Test
     void aGiverDoesNotTakeAGroupBackWithoutTheReceiversWrites() {
-        assertThat(Simulation.run(new Core(), 1_000_002_371L).violation()).isEmpty();
+        assertThat(Simulation.run(new Rules(), 1_000_002_371L).violation()).isEmpty();
     }
 
     /** Shows that simulated moves complete; the invariants would also hold if every one were refused. */
     @Test
     void plannedActionsTakeAGroupAroundItsMembersAndHome() {
-        List<Action> story = List.of(
+        List<Action> actions = List.of(
                 new Action(5_000, Action.Kind.MOVE, 1, 1, 0),
                 new Action(65_000, Action.Kind.MOVE, 1, 2, 0),
                 new Action(125_000, Action.Kind.MAINTENANCE_ON, 2, 0, 0),
@@ -270,11 +270,11 @@ class SimulationTest {
                 new Action(140_000, Action.Kind.UNDO, 2, 0, 0));
         int completed = 0;
         for (long seed = 0; seed < 20; seed++) {
-            Simulation.Result result = Simulation.run(new Core(), seed, 3, story);
+            Simulation.Result result = Simulation.run(new Rules(), seed, 3, actions);
             assertThat(result.violation()).as("seed %d", seed).isEmpty();
-            String told = String.join("\n", result.story());
+            String log = String.join("\n", result.log());
             boolean all = Stream.of("DONE b serves", "DONE c serves", "IN-MAINTENANCE", "c answers undo: DONE a serves")
-                    .allMatch(told::contains);
+                    .allMatch(log::contains);
             completed += all ? 1 : 0;
         }
         // The simulated network loses messages, so some handovers roll back.
@@ -284,17 +284,17 @@ class SimulationTest {
     /** Shows that simulated address changes complete, and that a failover then succeeds. */
     @Test
     void addressChangeIsFollowedByAFailover() {
-        List<Action> story = List.of(
+        List<Action> actions = List.of(
                 new Action(5_000, Action.Kind.CHANGE_INTERFACE, 0, 1, 2),
                 new Action(65_000, Action.Kind.POWER_CUT, 0, 1, 0),
                 new Action(75_000, Action.Kind.FAILOVER, 1, 0, 0),
                 new Action(125_000, Action.Kind.POWER_ON, 0, 1, 0));
         int completed = 0;
         for (long seed = World.FIRST_WITH_MOVES; seed < World.FIRST_WITH_MOVES + 20; seed++) {
-            Simulation.Result result = Simulation.run(new Core(), seed, 2, story);
+            Simulation.Result result = Simulation.run(new Rules(), seed, 2, actions);
             assertThat(result.violation()).as("seed %d", seed).isEmpty();
-            String told = String.join("\n", result.story());
-            completed += told.contains("DONE interface changed") && told.contains("b OPENS") ? 1 : 0;
+            String log = String.join("\n", result.log());
+            completed += log.contains("DONE interface changed") && log.contains("b OPENS") ? 1 : 0;
         }
         assertThat(completed).isGreaterThanOrEqualTo(10);
     }
@@ -302,58 +302,61 @@ class SimulationTest {
     private static void assertEverythingHolds(int schedules) {
         Tally tally = new Tally();
 
-        Optional<Simulation.Result> failed = Simulation.search(new Core(), FIRST, schedules, tally);
-        assertThat(failed.map(SimulationTest::story))
+        Optional<Simulation.Result> failed = Simulation.search(new Rules(), FIRST, schedules, tally);
+        assertThat(failed.map(SimulationTest::describeFailure))
                 .as("%d schedules from seed %d", schedules, FIRST)
                 .isEmpty();
-        // an invariant that an operator's word stands in for is not shown
+        // An excused schedule proves little, so there must be few of them.
         assertThat(tally.excused()).as("%s", tally).isLessThan(0.2);
         assertThat(tally.unsettled()).as("%s", tally).isLessThan(0.05);
     }
 
     @ParameterizedTest
     @EnumSource
-    void whatIsBrokenIsFoundAsThePageSays(Mutation way) throws IOException {
-        InvariantsPage.Found said = InvariantsPage.read(Files.readString(PAGE)).stream()
-                .filter(found -> found.way() == way)
+    void documentedSeedDetectsMutation(Mutation mutation) throws IOException {
+        InvariantsPage.Found recorded = InvariantsPage.read(Files.readString(PAGE)).stream()
+                .filter(found -> found.mutation() == mutation)
                 .findFirst()
-                .orElseThrow(() -> new AssertionError(way + " is not on the page: " + AGAIN));
-        assertThat(Simulation.run(way.core, said.seed()).violation().map(v -> v.invariant))
-                .as("%s, seed %d: %s", way, said.seed(), AGAIN)
-                .contains(said.invariant());
-        assertThat(Simulation.run(new Core(), said.seed()).violation())
-                .as("seed %d, with nothing broken", said.seed())
+                .orElseThrow(() -> new AssertionError(mutation + " is not on the page: " + REGENERATE));
+        assertThat(Simulation.run(mutation.rules, recorded.seed()).violation().map(v -> v.invariant))
+                .as("%s, seed %d: %s", mutation, recorded.seed(), REGENERATE)
+                .contains(recorded.invariant());
+        assertThat(Simulation.run(new Rules(), recorded.seed()).violation())
+                .as("seed %d, with nothing broken", recorded.seed())
                 .isEmpty();
     }
 
     @Test
-    void aReplicaWhosePrimaryDiedWithItsLinkIsTakenOverWithoutLossHoweverLate() {
-        List<Action> story = List.of(
+    void lateFailoverAfterPowerCutNeedsNoAcceptedLoss() {
+        List<Action> actions = List.of(
                 new Action(5_000, Action.Kind.POWER_CUT, 0, 1, 0), new Action(65_000, Action.Kind.FAILOVER, 1, 0, 0));
         int taken = 0;
         for (long seed = 0; seed < 50; seed++) {
-            Simulation.Result result = Simulation.run(new Core(), seed, 2, story);
+            Simulation.Result result = Simulation.run(new Rules(), seed, 2, actions);
             assertThat(result.violation()).as("seed %d", seed).isEmpty();
-            taken += result.story().stream().anyMatch(line -> line.contains("b answers failover: DONE")) ? 1 : 0;
+            taken += result.log().stream().anyMatch(line -> line.contains("b answers failover: DONE")) ? 1 : 0;
         }
-        // a word that was on its way for seconds is a sign of life, and then an operator is asked
+        // A heartbeat delayed by seconds makes the primary appear to outlive its link, so a few failovers are refused.
         assertThat(taken).isGreaterThanOrEqualTo(45);
     }
 
     @Test
-    void whatClientsWroteBeforeTheJournalSaidThatTheAddressIsOpenIsKept() {
+    void keepsWritesMadeBeforeTheOpenAddressWasJournaled() {
         int lost = 0;
         for (long seed = 0; seed < 60; seed++) {
-            List<Action> story = List.of(
+            List<Action> actions = List.of(
                     new Action(5_000, Action.Kind.POWER_CUT, 0, 1, 0),
                     new Action(5_000, Action.Kind.DIES_AS_IT_OPENS, 1, 0, (int) seed + 10),
                     new Action(20_000, Action.Kind.FAILOVER, 1, 0, 0),
                     new Action(60_000, Action.Kind.POWER_ON, 0, 1, 0));
-            Simulation.Result correct = Simulation.run(new Core(), seed, 2, story);
+            Simulation.Result correct = Simulation.run(new Rules(), seed, 2, actions);
             assertThat(correct.violation()).as("seed %d", seed).isEmpty();
             assertThat(correct.waits()).as("seed %d", seed).isEmpty();
-            Simulation.Result broken = Simulation.run(Mutation.FORGET_THAT_IT_MAY_HAVE_BEEN_OPEN.core, seed, 2, story);
-            lost += broken.violation().isPresent() || broken.waits().equals(Optional.of(Wait.SPLIT_BRAIN)) ? 1 : 0;
+            Simulation.Result broken =
+                    Simulation.run(Mutation.FORGET_THAT_IT_MAY_HAVE_BEEN_OPEN.rules, seed, 2, actions);
+            lost += broken.violation().isPresent() || broken.waits().equals(Optional.of(WaitReason.SPLIT_BRAIN))
+                    ? 1
+                    : 0;
         }
         // If the claim were given back, the writes would be lost or left in a split brain.
         assertThat(lost).isPositive();
@@ -361,13 +364,13 @@ class SimulationTest {
 
     /** A pool may take longer to import than a permit lasts. */
     @Test
-    void anUndoEndsHoweverLongTheHomeIsAtWork() {
-        List<Action> story = List.of(
+    void undoRenewsThePermitOfASlowHome() {
+        List<Action> actions = List.of(
                 new Action(5_000, Action.Kind.POWER_CUT, 0, 1, 0),
                 new Action(20_000, Action.Kind.FAILOVER, 1, 0, 0),
                 new Action(60_000, Action.Kind.POWER_ON, 0, 1, 0),
                 new Action(100_000, Action.Kind.UNDO, 1, 0, 0));
-        Core askedOnce = new Core() {
+        Rules askedOnce = new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 Decision d = super.member(me, state, memory, now, input);
@@ -375,7 +378,7 @@ class SimulationTest {
                         d.memory(),
                         d.events(),
                         d.effects().stream()
-                                .filter(act -> !(act instanceof MemberEffect.Send s
+                                .filter(effect -> !(effect instanceof MemberEffect.Send s
                                         && s.message() instanceof GroupMessage.AskPermit ask
                                         && ask.claim().equals(state.claim())))
                                 .toList());
@@ -383,10 +386,10 @@ class SimulationTest {
         };
         int late = 0;
         for (long seed = 0; seed < 200; seed++) {
-            assertThat(Simulation.run(new Core(), seed, 2, story).story())
+            assertThat(Simulation.run(new Rules(), seed, 2, actions).log())
                     .as("seed %d", seed)
                     .noneMatch(line -> line.contains("permit expired"));
-            late += Simulation.run(askedOnce, seed, 2, story).story().stream()
+            late += Simulation.run(askedOnce, seed, 2, actions).log().stream()
                             .anyMatch(line -> line.contains("permit expired"))
                     ? 1
                     : 0;
@@ -396,7 +399,7 @@ class SimulationTest {
 
     @Test
     void allGroupsThatAnApplianceServedAreTakenOverOneByOne() {
-        List<Action> story = List.of(
+        List<Action> actions = List.of(
                 new Action(5_000, Action.Kind.POWER_CUT, 0, 1, 0),
                 new Action(20_000, Action.Kind.FAILOVER, 1, 0, 0, 0),
                 new Action(20_010, Action.Kind.FAILOVER, 1, 0, 0, 1),
@@ -407,20 +410,20 @@ class SimulationTest {
                 .toList();
         long taken = 0;
         for (long seed : seeds) {
-            Simulation.Result result = Simulation.run(new Core(), seed, 2, story);
+            Simulation.Result result = Simulation.run(new Rules(), seed, 2, actions);
             assertThat(result.violation()).as("seed %d", seed).isEmpty();
-            taken += result.story().stream()
+            taken += result.log().stream()
                     .filter(line -> line.contains("b answers failover") && line.contains("DONE"))
                     .count();
         }
-        // the first is always at home on a, the others on a or on b
+        // The first group's home is always a. The others have a or b.
         assertThat(taken).isGreaterThan(seeds.size());
     }
 
     /** Too rare for random schedules. */
     @Test
-    void oneThatLostItsJournalConfirmsNobodyAndIfItDidTwoWouldServe() {
-        Core forgetful = new Core() {
+    void abstainingAfterJournalLossPreventsSplitBrain() {
+        Rules forgetful = new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 Decision d = super.member(me, state, memory, now, input);
@@ -433,8 +436,8 @@ class SimulationTest {
                 return new Decision(d.memory(), events, d.effects());
             }
         };
-        // b takes over from a with c's vote; then a and c, which has forgotten that, meet without b
-        List<Action> story = List.of(
+        // b takes over from a with c's vote. Then c loses its journal, and a and c restart without b.
+        List<Action> actions = List.of(
                 new Action(1_000, Action.Kind.POWER_CUT, 0, 1, 0),
                 new Action(3_000, Action.Kind.FAILOVER, 1, 0, 0),
                 new Action(12_000, Action.Kind.CUT_APART, 1, 0, 0),
@@ -443,13 +446,13 @@ class SimulationTest {
                 new Action(16_000, Action.Kind.POWER_ON, 2, 0, 0),
                 new Action(16_000, Action.Kind.POWER_ON, 0, 1, 0),
                 new Action(60_000, Action.Kind.HEAL, 0, 1, 0));
-        twoServeOnlyIf(forgetful, LongStream.range(0, 20), 3, story);
+        assertSplitBrainOnlyWith(forgetful, LongStream.range(0, 20), 3, actions);
     }
 
-    /** It takes a member that reaches neither the holder nor the witness, and the gateway all the same. */
+    /** The standby reaches the gateway, but neither the active appliance nor the witness. */
     @Test
-    void oneOfAPairNeedsTheWitnessAndIfItDidNotTwoWouldServe() {
-        Core alone = new Core() {
+    void requiringTheWitnessVotePreventsSplitBrain() {
+        Rules alone = new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 if (!(input instanceof Input.Assessed a) || a.assessment().isEmpty()) {
@@ -467,18 +470,21 @@ class SimulationTest {
                         new Input.Assessed(a.requestId(), a.request(), Optional.of(without), a.error()));
             }
         };
-        List<Action> story = List.of(
+        List<Action> actions = List.of(
                 new Action(1_000, Action.Kind.CUT_APART, 1, 0, 0),
                 new Action(1_000, Action.Kind.CUT_APART, 1, 2, 0),
                 new Action(9_000, Action.Kind.FAILOVER, 1, 0, 0),
                 new Action(40_000, Action.Kind.HEAL, 0, 1, 0));
-        twoServeOnlyIf(alone, ofKind(4), 2, story);
+        assertSplitBrainOnlyWith(alone, seedsEndingIn(4), 2, actions);
     }
 
-    /** It takes four members, two of which lose sight of the holder when the others lost it long ago, and a moment more. */
+    /**
+     * Four members: the candidate and the witness lose the active appliance early, and the other two just before the
+     * failover.
+     */
     @Test
-    void aWitnessHasOneVoteAndIfItHadTwoTwoWouldServe() {
-        Core twice = new Core() {
+    void countingTheWitnessOncePreventsSplitBrain() {
+        Rules twice = new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 Decision once = super.member(me, state, memory, now, input);
@@ -494,23 +500,23 @@ class SimulationTest {
                 return super.member(me, state, once.memory(), now, new Input.Received(again));
             }
         };
-        List<Action> story = List.of(
+        List<Action> actions = List.of(
                 new Action(1_000, Action.Kind.CUT_APART, 0, 1, 0),
                 new Action(1_000, Action.Kind.CUT_APART, 0, 4, 0),
                 new Action(12_000, Action.Kind.CUT_APART, 0, 2, 0),
                 new Action(12_000, Action.Kind.CUT_APART, 0, 3, 0),
                 new Action(13_750, Action.Kind.FAILOVER, 1, 0, 0),
                 new Action(60_000, Action.Kind.HEAL, 0, 1, 0));
-        twoServeOnlyIf(twice, ofKind(4), 4, story);
+        assertSplitBrainOnlyWith(twice, seedsEndingIn(4), 4, actions);
     }
 
     /**
-     * It takes a cut between the holder and the other member, seconds later one between the holder and the witness, and a
-     * failover when nobody tells of the holder any more.
+     * The active appliance loses the standby, and seconds later the witness. The failover starts once the witness has
+     * stopped relaying its heartbeats.
      */
     @Test
-    void aWitnessThatConfirmedTheHolderWaitsAndIfItDidNotTwoWouldServe() {
-        Core hasty = new Core() {
+    void witnessWaitingForTheLeasePreventsSplitBrain() {
+        Rules hasty = new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
                 boolean serves = state.definition()
@@ -518,42 +524,42 @@ class SimulationTest {
                         .isPresent();
                 return serves
                         ? super.member(me, state, memory, now, input)
-                        : Mutation.CLAIM_DURING_THE_LEASE.core.member(me, state, memory, now, input);
+                        : Mutation.CLAIM_DURING_THE_LEASE.rules.member(me, state, memory, now, input);
             }
         };
-        List<Action> story = List.of(
+        List<Action> actions = List.of(
                 new Action(1_000, Action.Kind.CUT_APART, 0, 1, 0),
                 new Action(9_000, Action.Kind.CUT_APART, 0, 2, 0),
                 new Action(11_500, Action.Kind.FAILOVER_ACCEPT_LOSS, 1, 0, 0),
                 new Action(40_000, Action.Kind.HEAL, 0, 1, 0));
-        twoServeOnlyIf(hasty, ofKind(4), 2, story);
+        assertSplitBrainOnlyWith(hasty, seedsEndingIn(4), 2, actions);
     }
 
-    /** It takes a change that the other member does not hear of. */
     @Test
-    void newTermsHoldOnceAMajorityOfTheFormerVotersKnowsAndIfTheyHeldAtOnceTwoWouldServe() {
-        // to a lease; then to a witness, too, of which b, cut off, does not know
-        List<Action> story = List.of(
+    void requiringFormerVotersForAQuorumChangePreventsSplitBrain() {
+        // Add a lease, and then add a witness while b is cut off.
+        List<Action> actions = List.of(
                 new Action(1_000, Action.Kind.CHANGE_TERMS, 0, 1, 5),
                 new Action(20_000, Action.Kind.CUT_APART, 1, 0, 0),
                 new Action(20_000, Action.Kind.CUT_APART, 1, 2, 0),
                 new Action(20_010, Action.Kind.CHANGE_TERMS, 0, 1, 4),
                 new Action(30_000, Action.Kind.FAILOVER, 1, 0, 0),
                 new Action(60_000, Action.Kind.HEAL, 0, 1, 0));
-        twoServeOnlyIf(Mutation.FORGET_THE_FORMER_TERMS.core, ofKind(8), 2, story);
+        assertSplitBrainOnlyWith(Mutation.FORGET_THE_FORMER_TERMS.rules, seedsEndingIn(8), 2, actions);
     }
 
-    /** Of ten kinds: 4 has a lease and a witness, 6 a lease, 8 an appliance that comes to vote. */
-    private static LongStream ofKind(long kind) {
+    /** Seeds with this last digit: 4 has a lease and a witness, 6 a lease, and 8 a witness that is added later. */
+    private static LongStream seedsEndingIn(long kind) {
         return LongStream.iterate(kind, seed -> seed < 200, seed -> seed + 10);
     }
 
-    private static void twoServeOnlyIf(Core broken, LongStream seeds, int members, List<Action> story) {
+    private static void assertSplitBrainOnlyWith(Rules broken, LongStream seeds, int members, List<Action> actions) {
         long found = seeds.filter(seed -> {
-                    assertThat(Simulation.run(new Core(), seed, members, story).violation())
+                    assertThat(Simulation.run(new Rules(), seed, members, actions)
+                                    .violation())
                             .as("seed %d", seed)
                             .isEmpty();
-                    return Simulation.run(broken, seed, members, story)
+                    return Simulation.run(broken, seed, members, actions)
                             .violation()
                             .filter(v -> v.invariant.equals("I1"))
                             .isPresent();
@@ -563,28 +569,28 @@ class SimulationTest {
     }
 
     @Test
-    void theSameSeedIsTheSameStory() {
-        // of one group, and of three with config backups
+    void sameSeedGivesSameRun() {
+        // Seed 7 has one group. Seed 195 has three, with config backups.
         for (long seed : List.of(7L, 195L)) {
-            Simulation.Result one = Simulation.run(new Core(), seed);
-            Simulation.Result again = Simulation.run(new Core(), seed);
-            assertThat(again.story()).as("seed %d", seed).isEqualTo(one.story());
+            Simulation.Result one = Simulation.run(new Rules(), seed);
+            Simulation.Result again = Simulation.run(new Rules(), seed);
+            assertThat(again.log()).as("seed %d", seed).isEqualTo(one.log());
             assertThat(again.events()).as("seed %d", seed).isEqualTo(one.events());
         }
     }
 
     @Test
-    void aFailingStoryIsMadeShort() {
-        Simulation.Result found = Simulation.search(Mutation.TRUST_UNREACHABLE.core, 1, SEARCH, new Tally())
+    void shrinksAFailingSchedule() {
+        Simulation.Result found = Simulation.search(Mutation.TRUST_UNREACHABLE.rules, 1, SEARCH, new Tally())
                 .orElseThrow();
-        Simulation.Result shortest = Simulation.shrink(Mutation.TRUST_UNREACHABLE.core, found);
+        Simulation.Result shortest = Simulation.shrink(Mutation.TRUST_UNREACHABLE.rules, found);
         assertThat(shortest.actions()).hasSizeLessThanOrEqualTo(found.actions().size());
         assertThat(shortest.violation().orElseThrow().invariant)
                 .isEqualTo(found.violation().orElseThrow().invariant);
         for (Action action : shortest.actions()) {
             List<Action> less =
                     shortest.actions().stream().filter(a -> !a.equals(action)).toList();
-            assertThat(Simulation.run(Mutation.TRUST_UNREACHABLE.core, shortest.seed(), shortest.members(), less)
+            assertThat(Simulation.run(Mutation.TRUST_UNREACHABLE.rules, shortest.seed(), shortest.members(), less)
                             .violation()
                             .filter(v -> v.invariant.equals(shortest.violation().orElseThrow().invariant)))
                     .as("without %s", action)
@@ -592,9 +598,9 @@ class SimulationTest {
         }
     }
 
-    private static String story(Simulation.Result failed) {
-        Simulation.Result shortest = Simulation.shrink(new Core(), failed);
+    private static String describeFailure(Simulation.Result failed) {
+        Simulation.Result shortest = Simulation.shrink(new Rules(), failed);
         return failed.violation().orElseThrow().getMessage() + "; again: it-tests/bin/simulate --seeds 1 --seed "
-                + failed.seed() + "\n" + shortest.actions() + "\n" + String.join("\n", shortest.story());
+                + failed.seed() + "\n" + shortest.actions() + "\n" + String.join("\n", shortest.log());
     }
 }

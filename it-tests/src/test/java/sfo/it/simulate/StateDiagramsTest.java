@@ -125,7 +125,7 @@ class StateDiagramsTest {
     }
 
     /** Notes each machine's state before and after every decision. */
-    private static final class Observer extends Core {
+    private static final class Observer extends Rules {
         final Map<Machine, Set<List<String>>> transitions = new HashMap<>();
         final Map<List<Object>, String> current = new HashMap<>();
 

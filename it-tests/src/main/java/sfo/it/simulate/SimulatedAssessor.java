@@ -27,46 +27,47 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 
-/** Probes and looks, as an appliance's assessor does; and whether silence was worth what it was taken for. */
-final class Proof {
+/** Simulates the agent's assessor, and notes when it judges a running appliance dead. */
+final class SimulatedAssessor {
     private static final long PROBE = 450;
 
-    private final Part part;
+    private final Participant participant;
     private final World world;
     private final Map<String, Boolean> answered = new HashMap<>();
     private final Map<String, Boolean> witnessed = new HashMap<>();
 
-    /** It lives, and no channel leads there, though others do: nobody can tell that from its death. */
+    /** Whether the peer is running behind a complete partition, which is indistinguishable from its death. */
     private boolean apart;
 
     private List<EvidenceView> evidence = List.of();
 
-    Proof(Part part) {
-        this.part = part;
-        this.world = part.world;
+    SimulatedAssessor(Participant participant) {
+        this.participant = participant;
+        this.world = participant.world;
     }
 
-    void prove(Part other, Consumer<DossierView> then) {
+    void prove(Participant other, Consumer<DossierView> then) {
         for (long at = 0; at <= PROBE; at += 150) {
-            part.node.later(at, () -> probe(other));
+            participant.node.later(at, () -> probe(other));
         }
-        part.node.later(PROBE + 1, () -> then.accept(judged(other)));
+        participant.node.later(PROBE + 1, () -> then.accept(judge(other)));
     }
 
-    private void probe(Part other) {
+    private void probe(Participant other) {
         for (int network = 0; network < Network.COUNT; network++) {
             String device = "eth" + network;
-            // its kernel answers, also for an agent that is frozen
-            boolean answers = other.node.power && world.network.bothWays(network, part.number, other.number);
+            // The kernel answers even if the agent is frozen.
+            boolean answers = other.node.power && world.network.bothWays(network, participant.number, other.number);
             answered.merge(device, answers, Boolean::logicalOr);
-            boolean witness = world.network.bothWays(network, part.number, Network.WITNESS);
+            boolean witness = world.network.bothWays(network, participant.number, Network.PING_TARGET);
             witnessed.merge(device, witness, Boolean::logicalOr);
         }
-        boolean address = other.isOpenFor(part) && world.network.bothWays(Network.LAN, part.number, other.number);
+        boolean address =
+                other.isOpenFor(participant) && world.network.bothWays(Network.LAN, participant.number, other.number);
         answered.merge("address", address, Boolean::logicalOr);
     }
 
-    private DossierView judged(Part other) {
+    private DossierView judge(Participant other) {
         List<Probe> probes = new ArrayList<>();
         List<Probe> witnesses = new ArrayList<>();
         answered.forEach((channel, yes) -> {
@@ -80,9 +81,9 @@ final class Proof {
         });
         witnessed.forEach((device, yes) ->
                 witnesses.add(new Probe("witness", Optional.of(device), true, yes ? Heard.ANSWER : Heard.NOTHING, "")));
-        // As in the agent, what others tell does not count against a fence device's report.
-        List<EvidenceView> told = Finding.OFF.isIn(evidence) ? evidence : part.told(other.name);
-        DossierView dossier = world.core.judge(other.name, told, probes, witnesses);
+        // As in the agent, relayed evidence does not count against a fence device's report.
+        List<EvidenceView> told = Finding.OFF.isIn(evidence) ? evidence : participant.told(other.name);
+        DossierView dossier = world.rules.judge(other.name, told, probes, witnesses);
         boolean silent = answered.values().stream().noneMatch(yes -> yes);
         boolean proved = witnessed.values().stream().anyMatch(yes -> yes);
         if (Verdict.DEAD.isOf(dossier) && silent && proved && other.node.power) {
@@ -97,20 +98,20 @@ final class Proof {
 
     void assess(MemberEffect.Assess a) {
         evidence = a.evidence();
-        Part from = part.group.on(a.from());
-        Instant began = part.node.wall();
+        Participant from = participant.group.on(a.from());
+        Instant began = participant.node.wall();
         if (!a.prove()) {
-            part.node.later(PROBE, () -> report(a, Optional.empty(), began));
+            participant.node.later(PROBE, () -> report(a, Optional.empty(), began));
             return;
         }
         prove(from, dossier -> {
             if (a.request() instanceof OperatorRequest.Failover f
                     && !f.request().dryRun()) {
                 // With three or more voters, an override may also compete with the claim of a third appliance.
-                if (f.request().override().isPresent() && (part.group.size() > 2 || from.node.power)) {
-                    part.group.excuse("override on " + part.name);
+                if (f.request().override().isPresent() && (participant.group.size() > 2 || from.node.power)) {
+                    participant.group.excuse("override on " + participant.name);
                 } else if (apart && !LeaseRules.binds(a.known())) {
-                    part.cutApartFrom(from);
+                    participant.cutApartFrom(from);
                 }
             }
             report(a, Optional.of(dossier), began);
@@ -118,14 +119,16 @@ final class Proof {
     }
 
     private void report(MemberEffect.Assess a, Optional<DossierView> dossier, Instant began) {
-        Backups.Newest newest = world.whole && !part.claim().appliance().equals(part.name)
-                ? part.node.backups.newestFor(part.group.on(a.from()), part.claim(), a.justHandedOver())
-                : new Backups.Newest(Optional.empty(), Optional.empty());
+        Backups.Newest newest =
+                world.backups && !participant.claim().appliance().equals(participant.name)
+                        ? participant.node.backups.newestFor(
+                                participant.group.on(a.from()), participant.claim(), a.justHandedOver())
+                        : new Backups.Newest(Optional.empty(), Optional.empty());
         GroupDefinition group = BackupRules.newer(a.known(), newest.inventory());
         List<Reason> reasons = new ArrayList<>();
         dossier.ifPresent(proof -> reasons.addAll(ReadinessRules.dossier(a.known(), proof, Map.of())));
         reasons.addAll(readiness(a, group, newest.flaw(), dossier, began));
-        part.take(new Input.Assessed(
+        participant.take(new Input.Assessed(
                 a.requestId(), a.request(), Optional.of(new Assessment(group, a.from(), reasons, dossier)), ""));
     }
 
@@ -135,21 +138,22 @@ final class Proof {
             Optional<String> flaw,
             Optional<DossierView> dossier,
             Instant began) {
-        if (part.group.hasVolume()) {
-            part.group.mirror.examine(part);
+        if (participant.group.hasVolume()) {
+            participant.group.mirror.examine(participant);
         }
-        Map<String, MirrorState> mirrors = part.group.hasVolume() ? Map.of(Group.VOLUME, part.mirrorState()) : Map.of();
+        Map<String, MirrorState> mirrors =
+                participant.group.hasVolume() ? Map.of(Group.VOLUME, participant.mirrorState()) : Map.of();
         Optional<Instant> death = a.death()
                 .or(() -> Optional.of(began)
                         .filter(at -> dossier.filter(Verdict.DEAD::isOf).isPresent()
-                                && LossTimes.areTrustworthy(mirrors.values(), at, part.node.wall())));
-        return world.core.readiness(new ReadinessRules.Input(
+                                && LossTimes.areTrustworthy(mirrors.values(), at, participant.node.wall())));
+        return world.rules.readiness(new ReadinessRules.Input(
                 group,
-                part.name,
+                participant.name,
                 a.from(),
                 mirrors,
                 a.reported(),
-                part.lastSign(a.from()).map(PeerResponse::at),
+                participant.lastSign(a.from()).map(PeerResponse::at),
                 death,
                 flaw,
                 world.attended

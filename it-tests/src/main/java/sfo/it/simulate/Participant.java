@@ -58,18 +58,18 @@ import sfo.protocol.model.Target;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 
-/** An appliance's part in a group: what its journal, its agent and its host hold of it. Others may have none in it. */
-final class Part {
-    /** In milliseconds: less than the time after which one counts as silent. */
-    private static final long GAP = 2_500;
+/** One appliance's journal, agent state and host state for one group. The appliance need not be a member. */
+final class Participant {
+    /** The longest gap in steady contact, in milliseconds. Shorter than the silence timeout. */
+    private static final long MAX_GAP = 2_500;
 
-    /** In milliseconds: more than a vote takes, and what others tell. */
-    private static final long LONG = 12_000;
+    /** How long contact must last to count as steady, in milliseconds. Longer than a vote or a relayed report takes. */
+    private static final long STEADY_AFTER = 12_000;
 
-    /** In milliseconds, until a hello is answered. */
-    private static final long HELLO = 300;
+    /** The round-trip time of a hello, in milliseconds. */
+    private static final long HELLO_DELAY = 300;
 
-    /** Since when another one's words come without a gap, and when the last came. */
+    /** The times of the first and the last message in a peer's current run without a gap. */
     private record Heard(long since, long last) {}
 
     final Group group;
@@ -77,18 +77,18 @@ final class Part {
     final World world;
     final int number;
     final String name;
-    final Side side = new Side();
-    final Hands hands;
+    final VolumeCopy copy = new VolumeCopy();
+    final Host host;
     final Replication replication;
-    final Ailments ailments;
+    final HealthFaults faults;
     private final Drills drills;
 
-    /** What is on disk. */
+    /** The state in the journal. */
     private GroupState stored = GroupState.EMPTY;
 
     private final Map<String, List<SagaEvent>> sagaLogs = new HashMap<>();
 
-    // what dies with the agent
+    // State that is lost when the agent stops.
     private Member me;
     private GroupState state = GroupState.EMPTY;
     private Memory memory = Memory.fresh(0);
@@ -96,15 +96,15 @@ final class Part {
     private final Map<String, Heard> hears = new HashMap<>();
     private boolean storing;
     private final Map<String, Saga> sagas = new TreeMap<>();
-    private final Map<String, OperatorRequest> wishes = new HashMap<>();
-    /** What an operator's command goes on with, by the name under which it is answered. */
-    private final Map<String, Runnable> then = new HashMap<>();
+    private final Map<String, OperatorRequest> requests = new HashMap<>();
+    /** The continuation to run when a request is answered, by request ID. */
+    private final Map<String, Runnable> continuations = new HashMap<>();
 
     private final Map<String, CompletableFuture<Answer>> awaited = new HashMap<>();
-    /** An appliance that lives, whose death was proved here because no channel leads there, and no lease binds it. */
-    private Optional<Part> apartFrom = Optional.empty();
-    /** The last operation that an operator began here put up with lost writes. */
-    private boolean lossPutUpWith;
+    /** A running appliance without a lease that was judged dead here because of a complete partition. */
+    private Optional<Participant> apartFrom = Optional.empty();
+    /** Whether the operator accepted data loss for the last operation started here. */
+    private boolean lossAccepted;
 
     /** The claims under which an operator agreed to discard the diverged writes of a replica. */
     private final Set<Claim> mayDiscard = new HashSet<>();
@@ -113,24 +113,24 @@ final class Part {
     private boolean takesOver;
     /** The setting under which an automatic failover was rolled back here. */
     private Optional<Instant> failedUnder = Optional.empty();
-    /** Whether its host has the lease's gate, and until when frames pass that. */
+    /** Whether the lease filter is installed. It passes frames until {@link #passUntil}. */
     boolean gated;
 
     private long passUntil;
 
-    Part(Group group, Node node) {
+    Participant(Group group, Node node) {
         this.group = group;
         this.node = node;
         this.world = node.world;
         this.number = node.number;
         this.name = node.name;
-        this.hands = new Hands(this);
+        this.host = new Host(this);
         this.replication = new Replication(this);
-        this.ailments = new Ailments(this);
+        this.faults = new HealthFaults(this);
         this.drills = new Drills(this);
         this.me = member("");
         if (world.spares) {
-            side.since = Optional.of(world.wall()); // Its backing was created with the volume.
+            copy.since = Optional.of(world.wall()); // Its backing was created with the volume.
         }
     }
 
@@ -147,13 +147,15 @@ final class Part {
                         .collect(Collectors.toMap(member -> member, member -> "fence_sim")));
     }
 
-    // --- what is true
+    // --- state
 
     boolean isOpen() {
-        return node.power && hands.isOpen() && passes();
+        return node.power && host.isOpen() && passes();
     }
 
-    /** There is no gate, or its lease runs; its kernel's clock tells, whatever became of its agent. */
+    /**
+     * Whether frames pass: there is no lease, or it has not expired. The kernel enforces this even without an agent.
+     */
     boolean passes() {
         return !gated || world.now() < passUntil;
     }
@@ -162,19 +164,19 @@ final class Part {
         return sagas.values().stream().anyMatch(Saga::isAdjusting);
     }
 
-    /** A member, whatever became of its journal; or one that votes, by what it knows. */
-    boolean hasPart() {
+    /** Whether the appliance is a member, even with a lost journal, or a voter according to its own definition. */
+    boolean isVoter() {
         return group.isMember(this)
                 || definition().filter(d -> d.hasVoter(name)).isPresent();
     }
 
-    /** What it knows of the group, on its disk. */
+    /** The definition in its journal. */
     Optional<GroupDefinition> definition() {
         return stored.definition();
     }
 
     boolean isMounted() {
-        return hands.isMounted();
+        return host.isMounted();
     }
 
     Claim claim() {
@@ -195,17 +197,17 @@ final class Part {
         return mayDiscard.contains(claim);
     }
 
-    boolean lossPutUpWith() {
-        return lossPutUpWith;
+    boolean lossAccepted() {
+        return lossAccepted;
     }
 
-    /** Whether what it serves, or is about to, is another's, which it has proved to be dead. */
+    /** Whether its latest saga is a failover. */
     boolean takesOver() {
         return takesOver;
     }
 
-    /** It has seen proof of the other's death, and nothing since. */
-    boolean holdsDead(Part other) {
+    /** Whether it has judged {@code other} dead and has had no response since. */
+    boolean considersDead(Participant other) {
         Instant death = stored.deaths().get(other.name);
         return death != null
                 && lastSign(other.name)
@@ -222,7 +224,7 @@ final class Part {
                         .isPresent();
     }
 
-    /** On any channel. */
+    /** The appliance's last response on any channel. */
     Optional<PeerResponse> lastSign(String appliance) {
         return PeerResponse.last(Stream.of(
                         memory.liveness().responses().get(appliance),
@@ -230,29 +232,35 @@ final class Part {
                 .flatMap(Stream::ofNullable));
     }
 
-    /** What other members tell of it. */
+    /** The evidence about the appliance that other members have relayed. */
     List<EvidenceView> told(String appliance) {
         Optional<PeerResponse> told =
                 Optional.ofNullable(memory.liveness().relayed().get(appliance));
         return LivenessRules.withTold(List.of(), told, lastSign(appliance), node.nanos());
     }
 
-    /** For so long, and without a gap, that whatever is decided here is decided by one who hears {@code other}. */
-    boolean hearsOn(Part other) {
+    /** Whether {@code other} has been heard without a gap for long enough that every pending decision reflects it. */
+    boolean hearsSteadily(Participant other) {
         Heard heard = hears.get(other.name);
-        return node.answers() && heard != null && world.now() - heard.last < GAP && heard.last - heard.since > LONG;
+        return node.answers()
+                && heard != null
+                && world.now() - heard.last < MAX_GAP
+                && heard.last - heard.since > STEADY_AFTER;
     }
 
     private void hears(String from) {
         Heard before = hears.get(from);
-        long since = before != null && world.now() - before.last < GAP ? before.since : world.now();
+        long since = before != null && world.now() - before.last < MAX_GAP ? before.since : world.now();
         hears.put(from, new Heard(since, world.now()));
     }
 
-    /** No word of an operator is needed here: all know one claim, and nobody but its holder has anything. */
+    /**
+     * Whether all voters share this claim and definition, and this appliance is idle and serves only if it owns the
+     * claim.
+     */
     boolean agrees() {
-        return group.parts()
-                        .filter(Part::hasPart)
+        return group.participants()
+                        .filter(Participant::isVoter)
                         .allMatch(
                                 p -> p.claim().equals(claim()) && p.definition().equals(definition()))
                 && !claim().isNone()
@@ -270,17 +278,16 @@ final class Part {
                 && !LeaseRules.isBound(state);
     }
 
-    /** It may have forgotten what it acknowledged. */
+    /** Whether it abstains because it may have lost the record of its votes. */
     boolean abstains() {
         return stored.abstains();
     }
 
-    /** Something is open that only an operator can end. */
     boolean needsOperator() {
         return waits().isPresent();
     }
 
-    Optional<Wait> waits() {
+    Optional<WaitReason> waits() {
         boolean stuck = state.openOperation()
                 .map(id -> sagaState(id).ended())
                 .flatMap(ended -> ended)
@@ -290,32 +297,32 @@ final class Part {
                 && memory.liveness().heartbeats().values().stream()
                         .anyMatch(beat ->
                                 !GroupRules.hasNothingAlone(state.definition().orElseThrow(), beat));
-        // a volume that met an offer of which the lost journal knows nothing
-        boolean forgot = standing() == Standing.UNCONFIRMED
+        // The volume has recorded a claim that the lost journal no longer has.
+        boolean lostJournal = standing() == Standing.UNCONFIRMED
                 && state.abstained().isPresent()
                 && !memory.resume().lastFailure().isEmpty();
-        Map<Wait, Boolean> causes = Map.of(
-                Wait.FAILED_ROLLBACK, stuck,
-                Wait.LOST_JOURNAL, forgot,
-                Wait.SPLIT_BRAIN, alone,
-                Wait.CONFLICTING_CLAIMS, state.conflict().isPresent(),
-                Wait.UNDECIDED_HANDOVER, memory.giver().undecided().isPresent());
-        return Stream.of(Wait.values())
+        Map<WaitReason, Boolean> causes = Map.of(
+                WaitReason.FAILED_ROLLBACK, stuck,
+                WaitReason.LOST_JOURNAL, lostJournal,
+                WaitReason.SPLIT_BRAIN, alone,
+                WaitReason.CONFLICTING_CLAIMS, state.conflict().isPresent(),
+                WaitReason.UNDECIDED_HANDOVER, memory.giver().undecided().isPresent());
+        return Stream.of(WaitReason.values())
                 .filter(cause -> causes.getOrDefault(cause, false))
                 .findFirst();
     }
 
-    // --- what befalls its appliance
+    // --- faults and restarts
 
     void powerCut() {
-        hands.powerCut();
-        side.powerCut();
-        ailments.onStopped();
+        host.powerCut();
+        copy.powerCut();
+        faults.onStopped();
         passUntil = 0;
         gated = false;
     }
 
-    void losesJournal() {
+    void loseJournal() {
         stored = GroupState.EMPTY;
         failedUnder = Optional.empty();
         sagaLogs.clear();
@@ -323,9 +330,9 @@ final class Part {
     }
 
     void agentGone() {
-        hands.agentGone();
+        host.agentGone();
         if (storing && world.chance(0.5)) {
-            // it was on its way to the disk, and got there
+            // The write in progress reached the disk.
             reachDisk(unstored);
         }
         for (Saga saga : sagas.values()) {
@@ -334,10 +341,10 @@ final class Part {
     }
 
     private List<GroupEvent> unstored = List.of();
-    /** How often a word of the holder was expected anew. */
-    private long words;
+    /** Identifies the current heartbeat timer, so that earlier ones are ignored. */
+    private long heartbeatTimer;
 
-    void cutApartFrom(Part other) {
+    void cutApartFrom(Participant other) {
         apartFrom = Optional.of(other);
     }
 
@@ -355,15 +362,15 @@ final class Part {
         unstored = List.of();
         inbox.clear();
         sagas.clear();
-        wishes.clear();
-        then.clear();
+        requests.clear();
+        continuations.clear();
         replication.agentStarts();
         me = member(world.freshId() + ":");
         state = stored;
         memory = Memory.fresh(node.nanos());
-        tellHolding();
+        updateBackups();
         take(new Input.JournalRead());
-        node.laterAnyway(world.dice(1_000), this::tick);
+        node.laterEvenIfFrozen(world.randomInt(1_000), this::tick);
     }
 
     void thawed() {
@@ -374,23 +381,26 @@ final class Part {
     private void tick() {
         take(new Input.Tick());
         replication.tick();
-        if (world.sick && node.answers() && !storing && state.definition().isPresent()) {
-            Advice.checked(world.core, me, state, memory, moment())
+        if (world.healthFaults
+                && node.answers()
+                && !storing
+                && state.definition().isPresent()) {
+            Advice.checked(world.rules, me, state, memory, moment())
                     .filter(request -> request instanceof OperatorRequest.Planned
                             && (!world.automatic || !state.autoStopped().isEmpty()))
-                    .ifPresent(this::types);
+                    .ifPresent(this::submit);
         }
-        if (world.probes && isServing() && (!world.sick || (isMounted() && !ailments.failsClients()))) {
-            saga(state.servingSaga().orElseThrow()).look();
+        if (world.probes && isServing() && (!world.healthFaults || (isMounted() && !faults.failsClients()))) {
+            saga(state.servingSaga().orElseThrow()).probe();
         }
         if (state.definition().flatMap(GroupDefinition::drills).isPresent()) {
             drills.tick(new GroupViews.Known(
                     state, standing(), memory.replicas().states(), List.of(), List.of(), Optional.empty(), ""));
         }
-        node.laterAnyway(1_000, this::tick);
+        node.laterEvenIfFrozen(1_000, this::tick);
     }
 
-    // --- its member of the group
+    // --- the member actor
 
     void take(Input input) {
         if (node.hasAgent()) {
@@ -406,14 +416,14 @@ final class Part {
                 hears(heard.message().from());
             }
             Moment now = moment();
-            Decision decision = world.core.member(me, state, memory, now, input);
+            Decision decision = world.rules.member(me, state, memory, now, input);
             if (input instanceof Input.Assessed assessed) {
                 Advice.checkPrediction(
-                        other -> world.core.member(me, state, memory, now, other), memory, assessed, decision);
+                        other -> world.rules.member(me, state, memory, now, other), memory, assessed, decision);
             }
             memory = decision.memory();
             if (decision.events().isEmpty()) {
-                decision.effects().forEach(this::carryOut);
+                decision.effects().forEach(this::runEffect);
             } else {
                 store(decision);
             }
@@ -428,10 +438,10 @@ final class Part {
         storing = true;
         unstored = decision.events();
         checkTie(unstored);
-        if (!world.core.storesFirst()) {
-            decision.effects().forEach(this::carryOut);
+        if (!world.rules.storesFirst()) {
+            decision.effects().forEach(this::runEffect);
         }
-        node.later(1 + world.dice(world.chance(0.02) ? 800 : 8), () -> {
+        node.later(1 + world.randomInt(world.chance(0.02) ? 800 : 8), () -> {
             if (!node.stores()) {
                 journalFails(decision);
                 return;
@@ -448,14 +458,14 @@ final class Part {
                     claimed();
                 }
                 if (event instanceof GroupEvent.Overridden) {
-                    group.excuse("override on " + name); // in effect only now
+                    group.excuse("override on " + name); // An override takes effect once it is stored.
                 }
                 if (!(event instanceof GroupEvent.FellSilent)) {
-                    world.tell(name + " knows" + group.of() + ": " + brief(event));
+                    world.log(name + " knows" + group.label() + ": " + brief(event));
                 }
             }
-            if (world.core.storesFirst()) {
-                decision.effects().forEach(this::carryOut);
+            if (world.rules.storesFirst()) {
+                decision.effects().forEach(this::runEffect);
             }
             pump();
         });
@@ -470,25 +480,28 @@ final class Part {
         }
     }
 
-    /** Nothing is done of what was decided; what of it is stored all the same the journal says when it is read again. */
+    /**
+     * Simulates a failed journal write. No effect runs, but the events may have reached the disk, so the journal is
+     * read again.
+     */
     private void journalFails(Decision lost) {
         List<GroupEvent> events = lost.events();
-        world.tell(name + " cannot store" + group.of() + ": "
-                + events.stream().map(Part::brief).toList());
+        world.log(name + " cannot store" + group.label() + ": "
+                + events.stream().map(Participant::brief).toList());
         if (world.chance(0.3)) {
             reachDisk(events);
         }
         unstored = List.of();
         state = stored;
-        node.later(200 + world.dice(2_000), () -> {
+        node.later(200 + world.randomInt(2_000), () -> {
             storing = false;
-            lost.repliesIfLost(me.group()).forEach(this::carryOut);
+            lost.repliesIfLost(me.group()).forEach(this::runEffect);
             inbox.addFirst(new Input.JournalRead());
             pump();
         });
     }
 
-    /** I1: two claims of one generation are an operator's to choose from. */
+    /** I1: only an operator may choose between two claims of the same generation. */
     private void checkTie(List<GroupEvent> events) {
         GroupState next = state;
         for (GroupEvent event : events) {
@@ -508,47 +521,47 @@ final class Part {
                         : event.toString();
     }
 
-    private void carryOut(MemberEffect act) {
-        if (act instanceof MemberEffect.PublishStanding) {
-            tellHolding();
+    private void runEffect(MemberEffect effect) {
+        if (effect instanceof MemberEffect.PublishStanding) {
+            updateBackups();
             state.definition().ifPresent(known -> replication.take(new MirrorInput.Assigned(Assignment.of(state, me))));
-        } else if (act instanceof MemberEffect.PeerMirrors a) {
+        } else if (effect instanceof MemberEffect.PeerMirrors a) {
             replication.take(new MirrorInput.PeerStates(a.peer(), a.states()));
-        } else if (act instanceof MemberEffect.Send a) {
+        } else if (effect instanceof MemberEffect.Send a) {
             send(a.to(), a.message());
-        } else if (act instanceof MemberEffect.Reply a) {
+        } else if (effect instanceof MemberEffect.Reply a) {
             replied(a.requestId(), a.answer());
-        } else if (act instanceof MemberEffect.Saga a) {
+        } else if (effect instanceof MemberEffect.Saga a) {
             order(a.saga(), a.order());
-        } else if (act instanceof MemberEffect.Assess a) {
-            new Proof(this).assess(a);
-        } else if (act instanceof MemberEffect.ProbeReceiver a) {
-            Proof proof = new Proof(this);
-            proof.prove(group.on(a.appliance()), dossier -> {
-                Part other = group.on(a.appliance());
-                if (proof.isApart() && !LeaseRules.binds(a.group()) && !group.isToldOf(other, this)) {
-                    // the design's word, not an operator's: a permit that ran out, and a proof of death
+        } else if (effect instanceof MemberEffect.Assess a) {
+            new SimulatedAssessor(this).assess(a);
+        } else if (effect instanceof MemberEffect.ProbeReceiver a) {
+            SimulatedAssessor assessor = new SimulatedAssessor(this);
+            assessor.prove(group.on(a.appliance()), dossier -> {
+                Participant other = group.on(a.appliance());
+                if (assessor.isApart() && !LeaseRules.binds(a.group()) && !group.isRelayed(other, this)) {
+                    // The design allows this without an operator: the permit has expired and the receiver appears dead.
                     group.excuse(
                             name + " takes its permit back from " + a.appliance() + ", cut apart on every channel");
                 }
                 take(new Input.ReceiverProbed(a.permit(), Verdict.DEAD.isOf(dossier)));
             });
-        } else if (act instanceof MemberEffect.ExpectHeartbeat a) {
-            long mine = ++words;
+        } else if (effect instanceof MemberEffect.ExpectHeartbeat a) {
+            long mine = ++heartbeatTimer;
             node.later(a.millis(), () -> {
-                if (mine == words) {
+                if (mine == heartbeatTimer) {
                     take(new Input.HeartbeatMissed(a.appliance()));
                 }
             });
-        } else if (act instanceof MemberEffect.Probe a) {
+        } else if (effect instanceof MemberEffect.Probe a) {
             Instant began = node.wall();
-            new Proof(this)
+            new SimulatedAssessor(this)
                     .prove(
                             group.on(a.appliance()),
                             dossier -> take(new Input.Probed(a.appliance(), Verdict.DEAD.isOf(dossier), began)));
-        } else if (act instanceof MemberEffect.OpenTargets a) {
+        } else if (effect instanceof MemberEffect.OpenTargets a) {
             node.later(
-                    10 + world.dice(300),
+                    10 + world.randomInt(300),
                     () -> take(new Input.TargetsOpened(
                             a.offer(),
                             a.volumes().stream()
@@ -556,65 +569,65 @@ final class Part {
                                             v.name(), name, v.port(), a.offer().tag()))
                                     .toList(),
                             group.hasVolume() ? group.mirror.offer(this, a.offer()) : "")));
-        } else if (act instanceof MemberEffect.CheckHealth a && world.sick) {
-            ailments.check(a, () -> {});
-        } else if (act instanceof MemberEffect.InspectMounts a && world.sick) {
-            ailments.check(a.health(), () -> take(new Input.MountsInspected(a.requestId(), List.of())));
-        } else if (act instanceof MemberEffect.InspectMounts a) {
-            node.later(1 + world.dice(200), () -> take(new Input.MountsInspected(a.requestId(), List.of())));
-        } else if (act instanceof MemberEffect.AskClaims a) {
+        } else if (effect instanceof MemberEffect.CheckHealth a && world.healthFaults) {
+            faults.check(a, () -> {});
+        } else if (effect instanceof MemberEffect.InspectMounts a && world.healthFaults) {
+            faults.check(a.health(), () -> take(new Input.MountsInspected(a.requestId(), List.of())));
+        } else if (effect instanceof MemberEffect.InspectMounts a) {
+            node.later(1 + world.randomInt(200), () -> take(new Input.MountsInspected(a.requestId(), List.of())));
+        } else if (effect instanceof MemberEffect.AskClaims a) {
             askClaims(a);
-        } else if (act instanceof MemberEffect.SayHello) {
-            // no dice: the schedules that are found stay what they were
+        } else if (effect instanceof MemberEffect.SayHello) {
+            // A fixed delay, because drawing a random number would change the schedules of recorded seeds.
             node.later(
-                    HELLO,
-                    () -> group.parts()
+                    HELLO_DELAY,
+                    () -> group.participants()
                             .filter(other -> other != this && hellosReach(other))
                             .forEach(other -> take(new Input.Hello(other.name, other.state.claim()))));
-        } else if (act instanceof MemberEffect.ReadSaga a) {
+        } else if (effect instanceof MemberEffect.ReadSaga a) {
             take(new Input.SagaRead(a.requestId(), a.request(), a.saga(), sagaState(a.saga())));
-        } else if (act instanceof MemberEffect.PassUntil a) {
-            node.later(2 + world.dice(40), () -> {
+        } else if (effect instanceof MemberEffect.PassUntil a) {
+            node.later(2 + world.randomInt(40), () -> {
                 long left = node.millisUntil(a.nanos());
                 passUntil = left > 0 ? world.now() + left : passUntil;
-                hands.leaseRenewed();
+                host.leaseRenewed();
             });
-        } else if (act instanceof MemberEffect.WakeIn a) {
+        } else if (effect instanceof MemberEffect.WakeIn a) {
             node.later(a.millis(), () -> take(new Input.Wake()));
-        } else if (act instanceof MemberEffect.Fence a) {
+        } else if (effect instanceof MemberEffect.Fence a) {
             fence(a);
-        } else if (act instanceof MemberEffect.DropMirror a) {
+        } else if (effect instanceof MemberEffect.DropMirror a) {
             replication.take(new MirrorInput.Drop(a.volume(), a.link()));
-        } else if (act instanceof MemberEffect.AcceptLoss a) {
+        } else if (effect instanceof MemberEffect.AcceptLoss a) {
             if (a.accepted()) {
                 mayDiscard.add(state.claim());
             }
             replication.take(new MirrorInput.AcceptLoss(a.accepted()));
-        } else if (act instanceof MemberEffect.SetMirroring a) {
-            Consumer<String> answer = error -> node.later(5 + world.dice(40), () -> {
+        } else if (effect instanceof MemberEffect.SetMirroring a) {
+            Consumer<String> answer = error -> node.later(5 + world.randomInt(40), () -> {
                 if (!error.isEmpty()) {
-                    then.remove(a.requestId());
+                    continuations.remove(a.requestId());
                 }
-                then(a.requestId());
+                runContinuation(a.requestId());
             });
             if (a.enabled()) {
                 answer.accept("");
             } else {
                 group.mirror.end(this, answer);
             }
-        } else if (act instanceof MemberEffect.ReleaseWrites a) {
+        } else if (effect instanceof MemberEffect.ReleaseWrites a) {
             replication.take(new MirrorInput.Release(a.volume(), a.link(), a.discardable()));
         }
     }
 
     /** A device is sometimes slow, and sometimes fails. An administrator switches the appliance on again later. */
     private void fence(MemberEffect.Fence a) {
-        node.later(world.mishap(0.2) ? world.dice(15_000) : 100 + world.dice(1_500), () -> {
+        node.later(world.mishap(0.2) ? world.randomInt(15_000) : 100 + world.randomInt(1_500), () -> {
             boolean off = !world.mishap(0.1);
             if (off) {
                 Node victim = world.node(a.appliance());
                 victim.powerCut();
-                world.later(5_000 + world.dice(20_000), victim::powerOn);
+                world.later(5_000 + world.randomInt(20_000), victim::powerOn);
             }
             take(new Input.Fenced(a.requestId(), a.appliance(), off, ""));
         });
@@ -634,32 +647,32 @@ final class Part {
         world.automaticFailovers++;
     }
 
-    private void tellHolding() {
-        if (world.whole) {
-            node.backups.holds(this, world.core.held(state, me), state.claim());
+    private void updateBackups() {
+        if (world.backups) {
+            node.backups.holds(this, world.rules.held(state, me), state.claim());
         }
     }
 
     private void send(String to, GroupMessage sent) {
         group.votes.onSent(sent);
-        Part other = group.on(to);
+        Participant other = group.on(to);
         GroupMessage message = sent instanceof Beat beat && world.isBeforeUpgrade()
                 ? VoteDefects.copy(beat, beat.mirrors(), Optional.empty())
                 : sent;
-        world.carry(node, other.node, () -> other.take(new Input.Received(message)));
+        world.deliver(node, other.node, () -> other.take(new Input.Received(message)));
     }
 
-    private boolean hellosReach(Part other) {
+    private boolean hellosReach(Participant other) {
         return other.node.answers() && world.network.bothWays(Network.LAN, number, other.number);
     }
 
     private void askClaims(MemberEffect.AskClaims a) {
-        node.later(300 + world.dice(700), () -> {
-            Map<String, sfo.protocol.peer.Hello.GroupClaim> said = new HashMap<>();
+        node.later(300 + world.randomInt(700), () -> {
+            Map<String, sfo.protocol.peer.Hello.GroupClaim> claims = new HashMap<>();
             for (String member : a.members()) {
-                Part other = group.on(member);
+                Participant other = group.on(member);
                 if (hellosReach(other)) {
-                    said.put(
+                    claims.put(
                             member,
                             new sfo.protocol.peer.Hello.GroupClaim(
                                     group.name(),
@@ -670,7 +683,7 @@ final class Part {
                     group.excuse("resume on " + name + ", whatever silent " + other.name + " serves or knows");
                 }
             }
-            take(new Input.PeerClaims(a.requestId(), said));
+            take(new Input.PeerClaims(a.requestId(), claims));
         });
     }
 
@@ -689,38 +702,39 @@ final class Part {
     CompletableFuture<Answer> ask(OperatorRequest request) {
         String id = world.freshId();
         CompletableFuture<Answer> answer = new CompletableFuture<>();
-        wishes.put(id, request);
+        requests.put(id, request);
         awaited.put(id, answer);
         take(new Input.Request(id, request));
         return answer;
     }
 
-    void types(OperatorRequest wish) {
-        types(wish, () -> {});
+    void submit(OperatorRequest request) {
+        submit(request, () -> {});
     }
 
-    /** @param next what the command goes on with when it is answered */
-    private void types(OperatorRequest wish, Runnable next) {
+    /**
+     * @param next runs when the request is answered */
+    private void submit(OperatorRequest request, Runnable next) {
         if (node.answers() && !node.storable()) {
-            world.tell(name + " refuses " + wish.word() + group.of() + ": its disk takes nothing");
+            world.log(name + " refuses " + request.word() + group.label() + ": its disk takes nothing");
         } else if (node.answers()) {
             String id = world.freshId();
-            wishes.put(id, wish);
-            then.put(id, next);
-            world.tell("operator on " + name + ": " + wish.word() + group.of() + words(wish));
-            take(new Input.Request(id, wish));
+            requests.put(id, request);
+            continuations.put(id, next);
+            world.log("operator on " + name + ": " + request.word() + group.label() + flags(request));
+            take(new Input.Request(id, request));
         }
     }
 
-    /** As the agent does it: the mirror ends before its other side changes, and begins anew with whoever that is then. */
+    /** Changes the members as the agent does: stops the mirror if the standby changes, and restarts it afterwards. */
     void changesMembers(Requests.MembersChange c) {
         if (!group.hasVolume()
                 || (group.definition().members().size() > 2
                         && !c.out().equals(state.definition().flatMap(d -> d.standbyOf(name))))) {
-            types(change(c));
+            submit(change(c));
             return;
         }
-        wantsMirror(false, () -> types(change(c), () -> wantsMirror(true, () -> {})));
+        requestMirror(false, () -> submit(change(c), () -> requestMirror(true, () -> {})));
     }
 
     private OperatorRequest change(Requests.MembersChange c) {
@@ -728,50 +742,55 @@ final class Part {
                 d -> DefinitionRules.withMembers(d, c, name), "changed", Node.ROOT, c.override());
     }
 
-    private void wantsMirror(boolean wanted, Runnable next) {
+    private void requestMirror(boolean wanted, Runnable next) {
         String id = world.freshId();
-        then.put(id, next);
+        continuations.put(id, next);
         take(new Input.MirrorRequest(id, group.definition().volumes().get(0), wanted));
     }
 
-    private void then(String wish) {
-        Optional.ofNullable(then.remove(wish)).ifPresent(Runnable::run);
+    private void runContinuation(String id) {
+        Optional.ofNullable(continuations.remove(id)).ifPresent(Runnable::run);
     }
 
     boolean mirrors() {
         return state.unmirrored().isEmpty();
     }
 
-    private static String words(OperatorRequest wish) {
-        return wish instanceof OperatorRequest.Change c && c.override().isPresent()
+    private static String flags(OperatorRequest request) {
+        return request instanceof OperatorRequest.Change c && c.override().isPresent()
                 ? " --override"
-                : wish instanceof OperatorRequest.Failover f
+                : request instanceof OperatorRequest.Failover f
                         ? (f.request().acceptLoss() ? " --accept-loss" : "")
                                 + (f.request().override().isPresent() ? " --override" : "")
-                        : wish instanceof OperatorRequest.Undo u && u.request().acceptLoss() ? " --accept-loss" : "";
+                        : request instanceof OperatorRequest.Undo u
+                                        && u.request().acceptLoss()
+                                ? " --accept-loss"
+                                : "";
     }
 
-    /** In the end nobody sits before a command that says nothing. */
+    /** Checks that every command has been answered by the end of the schedule. */
     void checkAnswered() {
-        if (!then.isEmpty()) {
-            String words = then.keySet().stream()
-                    .map(id -> Optional.ofNullable(wishes.get(id))
+        if (!continuations.isEmpty()) {
+            String commands = continuations.keySet().stream()
+                    .map(id -> Optional.ofNullable(requests.get(id))
                             .map(OperatorRequest::word)
                             .orElse("a wish for a mirror"))
                     .collect(Collectors.joining(", "));
-            throw new World.Violation("I7", name + " never answered " + words + group.of());
+            throw new World.Violation("I7", name + " never answered " + commands + group.label());
         }
     }
 
     private void replied(String id, Answer answer) {
-        OperatorRequest wish = wishes.remove(id);
+        OperatorRequest request = requests.remove(id);
         Optional.ofNullable(awaited.remove(id)).ifPresent(reply -> reply.complete(answer));
-        if (world.automatic && wish == null && answer.text().startsWith("the operation failed and was rolled back")) {
+        if (world.automatic
+                && request == null
+                && answer.text().startsWith("the operation failed and was rolled back")) {
             failedUnder =
                     state.definition().flatMap(GroupDefinition::autoFailover).map(AutoFailover::since);
         }
-        // one that clients may have written to keeps it, and says so by another code
-        if (wish instanceof OperatorRequest.Failover
+        // A failover during which clients may have written keeps its claim, and has another exit code.
+        if (request instanceof OperatorRequest.Failover
                 && answer.exit() == ExitCode.ROLLED_BACK
                 && claim().appliance().equals(name)) {
             throw new World.Violation("I2", name + " rolled its failover back, and keeps the claim");
@@ -780,13 +799,14 @@ final class Part {
                 && claim().appliance().equals(name)) {
             throw new World.Violation("I2", name + " was outrun by itself: " + claim().tag());
         }
-        world.tell(name + " answers " + (wish == null ? "" : wish.word()) + group.of() + ": " + answer.exit() + " "
+        world.log(name + " answers " + (request == null ? "" : request.word()) + group.label() + ": " + answer.exit()
+                + " "
                 + answer.text()
                 + answer.reasons().stream().map(r -> " " + r.code()).reduce("", String::concat));
-        if (wish == null) {
-            then.remove(id); // for a mirror: a command does not go on without that
+        if (request == null) {
+            continuations.remove(id); // A refused mirror request ends the command.
         }
-        then(id);
+        runContinuation(id);
     }
 
     // --- sagas
@@ -800,7 +820,7 @@ final class Part {
                 id, name -> new Saga(this, name, sagaLogs.computeIfAbsent(name, n -> new ArrayList<>())));
     }
 
-    /** As the member's actor does after a probe. */
+    /** Reports the saga's state to the rules, as the member actor does after a probe. */
     void served(String id, SagaState saga) {
         if (memory.operation().isEmpty()) {
             take(new Input.SagaServes(id, saga));
@@ -808,10 +828,10 @@ final class Part {
     }
 
     /** Whether {@code prober} would find this appliance on the addresses that it knows. */
-    boolean isOpenFor(Part prober) {
+    boolean isOpenFor(Participant prober) {
         return isOpen()
                 && prober.definition()
-                        .map(known -> hands.hasAddressOf(known.interfaces().get(0)))
+                        .map(known -> host.hasAddressOf(known.interfaces().get(0)))
                         .orElse(true);
     }
 
@@ -831,13 +851,13 @@ final class Part {
                 checkAutomatic(o);
             }
             if (o.kind() != SagaEvent.Kind.HAND_OVER) {
-                // who resumes on an operator's word does not know what a silent one has
-                lossPutUpWith = takesOver
-                        ? puttingUpWithLoss()
+                // A manual resume accepts the loss of whatever a silent peer has written.
+                lossAccepted = takesOver
+                        ? requestAcceptsLoss()
                         : o.by().uid() == 0 && o.by().user().equals("root");
                 // An accepted loss stays accepted if the failover is interrupted and then resumed.
-                lossPutUpWith |= world.spares && lossAcceptedUnder.equals(o.claim());
-                lossAcceptedUnder = lossPutUpWith ? o.claim() : lossAcceptedUnder;
+                lossAccepted |= world.spares && lossAcceptedUnder.equals(o.claim());
+                lossAcceptedUnder = lossAccepted ? o.claim() : lossAcceptedUnder;
             }
             saga(id).open(o, node.boot(), node.wall());
         } else if (order instanceof SagaRequest.MayOpen longer) {
@@ -845,7 +865,7 @@ final class Part {
         } else if (order instanceof SagaRequest.Wake) {
             saga(id);
         } else if (order instanceof SagaRequest.Repair repair) {
-            ailments.repair(id, saga(id), repair);
+            faults.repair(id, saga(id), repair);
         } else if (order instanceof SagaRequest.Adjust a) {
             saga(id).adjust(a);
         } else if (order instanceof SagaInput input) {
@@ -854,7 +874,7 @@ final class Part {
                     throw new World.Violation(
                             "maintenance", name + " hands over to " + undo.to() + ", which is in maintenance");
                 }
-                lossPutUpWith = puttingUpWithLoss();
+                lossAccepted = requestAcceptsLoss();
             }
             boolean releases = input instanceof SagaInput.Undo || input instanceof SagaInput.Release;
             if (releases
@@ -870,7 +890,7 @@ final class Part {
         }
     }
 
-    private boolean puttingUpWithLoss() {
+    private boolean requestAcceptsLoss() {
         Optional<OperatorRequest> what = memory.operation().map(o -> o.request());
         return what.filter(w -> (w instanceof OperatorRequest.Failover f
                                 && (f.request().acceptLoss()
@@ -883,13 +903,13 @@ final class Part {
         return state.replicas().enforced();
     }
 
-    /** As the adapter reports it, which shows a failed disk or daemon. */
+    /** The state as the adapter reports it, including a failed disk or daemon. */
     MirrorState mirrorState() {
-        MirrorState own = side.state(group.name(), Group.VOLUME);
+        MirrorState own = copy.state(group.name(), Group.VOLUME);
         boolean failed =
-                isPrimary() ? ailments.has(Fault.Kind.DAEMON) : ailments.has(Fault.Kind.DISK) && side.sync != Sync.SOLO;
-        boolean complete = (side.peerComplete && side.sync == Sync.LOST)
-                || (failed && side.sync == (isPrimary() ? Sync.REPLICATING : Sync.CLEAN));
+                isPrimary() ? faults.has(Fault.Kind.DAEMON) : faults.has(Fault.Kind.DISK) && copy.sync != Sync.SOLO;
+        boolean complete = (copy.peerComplete && copy.sync == Sync.LOST)
+                || (failed && copy.sync == (isPrimary() ? Sync.REPLICATING : Sync.CLEAN));
         MirrorState shown = failed
                 ? new MirrorState(
                                 own.group(),
@@ -907,6 +927,6 @@ final class Part {
     }
 
     boolean isPrimary() {
-        return side.role == Role.PRIMARY;
+        return copy.role == Role.PRIMARY;
     }
 }

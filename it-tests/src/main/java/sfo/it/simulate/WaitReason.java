@@ -1,7 +1,7 @@
 package sfo.it.simulate;
 
 /** Why a schedule ends waiting for an operator, although every fault has been repaired. */
-enum Wait {
+enum WaitReason {
     /** A step could be neither completed nor reverted. */
     FAILED_ROLLBACK,
     /** A volume has recorded a claim that a lost journal no longer has. */

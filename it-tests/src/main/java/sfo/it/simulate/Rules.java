@@ -39,8 +39,8 @@ import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
 import sfo.protocol.plan.Plan;
 
-/** What decides. As it stands the product's own rules; a mutation overrides one of them. */
-class Core {
+/** The product's rules, as the simulator calls them. A {@link Mutation} overrides one of them. */
+class Rules {
     Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
         return MemberRules.on(me, state, memory, now, input);
     }
@@ -61,7 +61,7 @@ class Core {
         return LivenessRules.judge(appliance, told, probes, witnesses);
     }
 
-    /** What a config backup says of a group. */
+    /** The definition to include in this appliance's config backup. */
     Optional<GroupDefinition> held(GroupState state, Member me) {
         return GroupRules.held(state, me.self());
     }
@@ -85,7 +85,7 @@ class Core {
         return true;
     }
 
-    /** Whether what was decided is stored before it is done. */
+    /** Whether a decision's events are stored before its effects run. */
     boolean storesFirst() {
         return true;
     }

@@ -13,7 +13,7 @@ import sfo.protocol.model.MirrorState.Sync;
  * The last part of a schedule in which some appliances stay off. There must be a way out: the advice of the status leads to
  * served clients, and none of it is refused. The other appliances then return, and no override excuses a violation.
  */
-final class Aftermath {
+final class GuidedRecovery {
     /** Longer than a permit, a lease and the slowest step. */
     static final long SETTLE = 60_000;
 
@@ -24,7 +24,7 @@ final class Aftermath {
     private final Random random;
     private final Administrator administrator;
 
-    Aftermath(World world, long seed) {
+    GuidedRecovery(World world, long seed) {
         this.world = world;
         this.group = world.groups.get(0);
         this.random = new Random(new SplittableRandom(seed).nextLong());
@@ -63,7 +63,7 @@ final class Aftermath {
     private void findWayOut() {
         for (int typed = 0; hasUsableData() && administrator.server().isEmpty(); typed++) {
             List<Command> advice = administrator.voters().stream()
-                    .flatMap(part -> administrator.advice(part).stream())
+                    .flatMap(participant -> administrator.advice(participant).stream())
                     .toList();
             if (advice.isEmpty() || typed == MOST_COMMANDS) {
                 throw new World.Violation("way-out", "no client is served, and the advice is " + advice);
@@ -77,18 +77,19 @@ final class Aftermath {
 
     private boolean hasUsableData() {
         return administrator.members().stream()
-                .anyMatch(part -> !part.claim().isNone()
-                        && (!group.hasVolume() || (part.side.sync != Sync.NEW && part.side.sync != Sync.INCONSISTENT)));
+                .anyMatch(participant -> !participant.claim().isNone()
+                        && (!group.hasVolume()
+                                || (participant.copy.sync != Sync.NEW && participant.copy.sync != Sync.INCONSISTENT)));
     }
 
     private void follow(Command command) {
-        Part on = command.on();
-        if (on.waits().equals(Optional.of(Wait.FAILED_ROLLBACK))) {
+        Participant on = command.on();
+        if (on.waits().equals(Optional.of(WaitReason.FAILED_ROLLBACK))) {
             on.node.powerCut(); // The advice begins with a reboot.
             on.node.powerOn();
             administrator.pause(SETTLE);
         }
-        if (group.parts()
+        if (group.participants()
                 .anyMatch(other ->
                         other.claim().outranks(on.claim()) || other.claim().conflictsWith(on.claim()))) {
             group.excuseMistake("another appliance had taken the group over");

@@ -11,13 +11,13 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.plan.Facts;
 
-/** One appliance's side of the mirrored volume: on its disk, but for what runs. */
-final class Side {
+/** One appliance's copy of the mirrored volume, and the state of its daemon. */
+final class VolumeCopy {
     Role role = Role.IDLE;
     Sync sync = Sync.NEW;
     Claim claim = Claim.NONE;
     Optional<Instant> since = Optional.empty();
-    /** Told by the clock of an earlier boot. */
+    /** Whether {@link #since} was recorded during an earlier boot. */
     boolean earlier;
 
     String link = "";
@@ -29,25 +29,25 @@ final class Side {
     String connectingTo = "";
     /** Numbers of the records that it has. */
     Set<Integer> data = new TreeSet<>();
-    /** Records that were written here while nobody else got them, since it was promoted. */
+    /** Whether it has accepted unreplicated writes since its promotion. */
     boolean written;
 
-    /** The disk below it neither reads nor writes; what is on it is there again later. */
+    /** Whether the backing disk fails all I/O. Its data survives the failure. */
     boolean broken;
 
     /** Whether it stopped as a primary whose replica had every acknowledged write, and the agent saw that. */
     boolean peerComplete;
 
-    /** When the link was last seen alive, by this side's clock. */
-    Instant linkLived = Instant.EPOCH;
+    /** When the link was last seen alive, by the local wall clock. */
+    Instant linkAliveAt = Instant.EPOCH;
 
-    /** The same by the world's clock, as the kernel counts. */
+    /** When the link was last seen alive, in simulated time. Used for the kernel's timeout. */
     long heard;
 
-    /** Whose claim may connect, while this side takes writes. */
+    /** The claim under which the receiver of a handover may connect to this replica. */
     Claim offered = Claim.NONE;
 
-    /** Whether new links hold writes until they are released. On its disk. */
+    /** Whether new links hold writes until they are released. Survives a power cut. */
     boolean armed;
 
     /** Whether the last link was made to hold writes, and has not been released. */
@@ -59,7 +59,7 @@ final class Side {
     /** How many tasks wait for the release. */
     int waiters;
 
-    void is(Sync now, Instant at) {
+    void setSync(Sync now, Instant at) {
         if (sync != now) {
             sync = now;
             since = Optional.of(at);
@@ -102,10 +102,10 @@ final class Side {
     /** Daemons end with the power; what is on disk stays. */
     void powerCut() {
         if (role == Role.PRIMARY) {
-            // as good as its replica, unless it was alone
-            is(sync == Sync.REPLICATING || sync == Sync.LOST ? Sync.LOST : Sync.SOLO, linkLived);
+            // A primary has no more data than its replica unless it was standalone.
+            setSync(sync == Sync.REPLICATING || sync == Sync.LOST ? Sync.LOST : Sync.SOLO, linkAliveAt);
         } else if (sync == Sync.REPLICATING) {
-            sync = Sync.LOST; // nobody knows when, but for since when it had been replicating
+            sync = Sync.LOST; // The time of the loss is unknown, so keep the time at which replication began.
         }
         release();
         peerComplete = false;

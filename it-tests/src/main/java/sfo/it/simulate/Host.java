@@ -21,11 +21,11 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /**
- * What an appliance's adapters do to its host: slowly, now and then in vain, and sometimes after the death of the agent
- * that asked for it. The host forgets all of it with the power.
+ * Simulates an appliance's adapters and the host state that they change. Commands take time, can fail, and can outlive
+ * the agent that started them. A power cut resets the host state.
  */
-final class Hands {
-    /** One command on its way. */
+final class Host {
+    /** A running command. */
     private static final class Command {
         final String tag;
         boolean ended;
@@ -36,25 +36,25 @@ final class Hands {
     }
 
     final Units units;
-    private final Part part;
+    private final Participant participant;
     private final World world;
     private final Map<String, Facts> before = new TreeMap<>();
-    /** By saga, the host as its failed rollback left it. */
+    /** The host state that each failed rollback left behind, by saga ID. */
     private final Map<String, Map<String, Facts>> leftOver = new TreeMap<>();
 
-    private final Map<String, Facts> host = new TreeMap<>();
+    private final Map<String, Facts> resources = new TreeMap<>();
     private final Map<String, Long> busyUntil = new HashMap<>();
     private final List<Command> commands = new ArrayList<>();
     private Optional<FailoverInterface> made = Optional.empty();
-    /** Another NIC means another device. It passes nothing while it is down, and has no lease until one is made. */
+    /** Whether a change of NIC has replaced the device. The new device has no lease until that step runs again. */
     private boolean leaseLost;
     /** Whether the lease was running when the last command to open the interface began. */
     private boolean passedBeforeOpening;
     /** The lease expired during that command, so clients first reach the interface when it is renewed. */
     private boolean openedBehindGate;
 
-    private double failing;
-    /** Asked after each event. */
+    private double failureRate;
+    /** Cached, because the invariants read it after every event. */
     private boolean open;
 
     private boolean mounted;
@@ -62,13 +62,13 @@ final class Hands {
     /** Counts the agents. A command can outlive its agent, but the next one does not receive its result. */
     private int agent;
 
-    Hands(Part part) {
-        this.part = part;
-        this.units = new Units(part);
-        this.world = part.world;
-        // what was there before the group ever came
-        before.put("interface fo0", Facts.of("sysctl", String.valueOf(world.dice(1000))));
-        host.putAll(before);
+    Host(Participant participant) {
+        this.participant = participant;
+        this.units = new Units(participant);
+        this.world = participant.world;
+        // Prior state, which a rollback must restore.
+        before.put("interface fo0", Facts.of("sysctl", String.valueOf(world.randomInt(1000))));
+        resources.putAll(before);
     }
 
     boolean isOpen() {
@@ -86,29 +86,30 @@ final class Hands {
     }
 
     private boolean isApplied(String title) {
-        return host.getOrDefault(title, Facts.NOTHING).get("is").equals("applied");
+        return resources.getOrDefault(title, Facts.NOTHING).get("is").equals("applied");
     }
 
     void fail(double probability) {
-        failing = probability;
-        world.later(8_000, () -> failing = 0);
+        failureRate = probability;
+        world.later(8_000, () -> failureRate = 0);
     }
 
     Facts inspect(Step step) {
         return step.resource() instanceof Resource.PrimaryVolume
-                ? part.side.facts()
-                : host.getOrDefault(step.resource().title(), Facts.NOTHING);
+                ? participant.copy.facts()
+                : resources.getOrDefault(step.resource().title(), Facts.NOTHING);
     }
 
     boolean holds(Step step) {
         if (step.resource() instanceof Resource.PrimaryVolume p) {
-            return part.isPrimary() && part.side.claim.equals(p.claim());
+            return participant.isPrimary() && participant.copy.claim.equals(p.claim());
         }
         return isApplied(step.resource().title())
                 && InterfaceRestart.opened(step).filter(slot -> !serves(slot)).isEmpty();
     }
 
-    /** @param settle the agent is a new one: it ends what is left of the step's commands, and looks first */
+    /**
+     * @param settle whether the agent has restarted, and must first end leftover commands and inspect the resource */
     void apply(Saga saga, String id, Step step, boolean settle) {
         start(step, () -> {
             if (settle) {
@@ -118,11 +119,11 @@ final class Hands {
                     return;
                 }
             }
-            String why = saga.unless(step);
+            String why = saga.refusalToOpen(step);
             if (step.resource() instanceof Resource.OpenInterface) {
-                passedBeforeOpening = part.passes();
+                passedBeforeOpening = participant.passes();
             }
-            boolean fails = world.chance(failing) || proofFails(step);
+            boolean fails = world.chance(failureRate) || proofFails(step);
             if (!why.isEmpty() || fails) {
                 boolean half = fails && !step.resource().isProof() && world.chance(0.3);
                 if (half && why.isEmpty()) {
@@ -134,7 +135,7 @@ final class Hands {
                     later = Math.max(
                             later, busyUntil.getOrDefault(step.resource().title(), 0L) - world.now());
                 }
-                part.node.later(
+                participant.node.later(
                         later,
                         () -> saga.take(new SagaInput.Applied(
                                 step.id(), holds(step) && why.isEmpty() ? "" : why.isEmpty() ? "it failed" : why, 1)));
@@ -146,20 +147,21 @@ final class Hands {
     }
 
     private boolean proofFails(Step step) {
-        // somebody answers for the address: the duplicate-address check finds it
+        // The duplicate-address check fails if another appliance answers on the address.
         return step.resource() instanceof Resource.FreeAddress free
-                && part.group
-                        .parts()
-                        .anyMatch(other -> other != part
+                && participant
+                        .group
+                        .participants()
+                        .anyMatch(other -> other != participant
                                 && other.isOpen()
-                                && other.hands.hasAddressOf(free.definition())
-                                && world.network.bothWays(Network.LAN, part.number, other.number));
+                                && other.host.hasAddressOf(free.definition())
+                                && world.network.bothWays(Network.LAN, participant.number, other.number));
     }
 
     void revert(Saga saga, String id, Step step, Facts was) {
         start(step, () -> {
             endOrphans(id, step);
-            if (world.chance(failing)) {
+            if (world.chance(failureRate)) {
                 saga.take(new SagaInput.Reverted(step.id(), "it failed", 1));
                 return;
             }
@@ -167,11 +169,11 @@ final class Hands {
         });
     }
 
-    /** A step of what is served changes, or is taken away. */
-    void adjust(String id, Step step, boolean away, Done done) {
+    /** Applies or removes a step while the group is served. */
+    void adjust(String id, Step step, boolean remove, Done done) {
         start(step, () -> {
             endOrphans(id, step);
-            if (world.chance(failing) || proofFails(step)) {
+            if (world.chance(failureRate) || proofFails(step)) {
                 done.error("it failed");
                 return;
             }
@@ -180,7 +182,7 @@ final class Hands {
                     step,
                     () -> {
                         checkAdjusting(id, step);
-                        if (!away) {
+                        if (!remove) {
                             checkReplaced(step);
                             return act(step, true);
                         }
@@ -192,7 +194,7 @@ final class Hands {
 
     /** Takes a resource away while the group is served. */
     String remove(Step step) {
-        part.gated &= !(step.resource() instanceof Resource.IsolationLease);
+        participant.gated &= !(step.resource() instanceof Resource.IsolationLease);
         return undo(step, Facts.NOTHING);
     }
 
@@ -224,13 +226,13 @@ final class Hands {
     /** I6: an interface gets another address or NIC only while it is closed. */
     private void checkReplaced(Step step) {
         if (step.resource() instanceof Resource.ClosedInterface closed && open && !serves(closed.definition())) {
-            throw new World.Violation("I6", part.name + " changes its interface while it is open");
+            throw new World.Violation("I6", participant.name + " changes its interface while it is open");
         }
     }
 
     /** Whether the interface was last made with these addresses and this NIC. */
     boolean serves(FailoverInterface wanted) {
-        return made.filter(is -> !InterfaceRestart.differs(is, wanted, part.name))
+        return made.filter(is -> !InterfaceRestart.differs(is, wanted, participant.name))
                 .isPresent();
     }
 
@@ -240,12 +242,12 @@ final class Hands {
                 .isPresent();
     }
 
-    /** One at a time for each resource. */
+    /** Runs the work after earlier work on the same resource has ended. */
     private void start(Step step, Runnable run) {
         String title = step.resource().title();
         long at = Math.max(world.now(), busyUntil.getOrDefault(title, 0L));
         busyUntil.put(title, at + 1);
-        part.node.later(at - world.now() + 1, run);
+        participant.node.later(at - world.now() + 1, run);
     }
 
     interface Done {
@@ -253,17 +255,18 @@ final class Hands {
     }
 
     private void command(String id, Step step, boolean inverse, java.util.function.Supplier<String> act, Done done) {
-        run(id, step, () -> effective(id, step, inverse, act), done);
+        run(id, step, () -> checkAndApply(id, step, inverse, act), done);
     }
 
     private void run(String id, Step step, java.util.function.Supplier<String> effect, Done done) {
-        long takes = world.mishap(0.03) ? world.dice(3_000) : 5 + world.dice(250);
-        boolean created = part.sagaState(id)
+        long takes = world.mishap(0.03) ? world.randomInt(3_000) : 5 + world.randomInt(250);
+        boolean created = participant
+                .sagaState(id)
                 .opened()
                 .filter(o -> o.kind() == SagaEvent.Kind.START)
                 .isPresent();
         if (takes > 2_400 && !created) {
-            takes *= 10; // a large pool takes longer to import than a permit lasts
+            takes *= 10; // Importing a large pool can outlast a permit.
         }
         busyUntil.put(step.resource().title(), world.now() + takes + 2);
         Command command = new Command(id + "/" + step.id());
@@ -272,11 +275,11 @@ final class Hands {
         int startedBy = agent;
         world.later(takes, () -> {
             commands.remove(command);
-            if (!command.ended && booted == boot && part.node.power) {
+            if (!command.ended && booted == boot && participant.node.power) {
                 String error = effect.get();
                 boolean opened = step.resource() instanceof Resource.OpenInterface && open;
-                if ((!opened || !part.node.diesOfOpening()) && startedBy == agent) {
-                    part.node.later(0, () -> done.error(error));
+                if ((!opened || !participant.node.crashIfPending()) && startedBy == agent) {
+                    participant.node.later(0, () -> done.error(error));
                 }
             }
         });
@@ -286,8 +289,8 @@ final class Hands {
         command(id, step, inverse, act, error -> {});
     }
 
-    /** The moment in which the host changes. */
-    private String effective(String id, Step step, boolean inverse, java.util.function.Supplier<String> act) {
+    /** Checks the invariants and then changes the host. */
+    private String checkAndApply(String id, Step step, boolean inverse, java.util.function.Supplier<String> act) {
         checkIntent(id, step, inverse);
         if (inverse) {
             checkClosed(step);
@@ -298,27 +301,29 @@ final class Hands {
     /** I3: intent, pre-image and inverse are on disk before a step acts. */
     private void checkIntent(String id, Step step, boolean inverse) {
         SagaState stored = SagaState.EMPTY;
-        for (SagaEvent event : part.sagaLog(id)) {
+        for (SagaEvent event : participant.sagaLog(id)) {
             stored = stored.apply(event);
         }
         SagaState.Mark mark = stored.opened().isEmpty() ? SagaState.Mark.WAITING : stored.mark(step);
         boolean intended = !inverse || mark != SagaState.Mark.INTENDED;
-        // a command may outlive what its agent stored of it later, never precede it
+        // A command may finish after later events are stored, but never before its intent is.
         if (mark == SagaState.Mark.WAITING || stored.before().isEmpty() || !intended) {
-            throw new World.Violation("I3", part.name + " acts on " + step.id() + " before its intent is stored");
+            throw new World.Violation(
+                    "I3", participant.name + " acts on " + step.id() + " before its intent is stored");
         }
     }
 
-    /** I3, for a change of what is served. */
+    /** Checks I3 for a change to a served group. */
     private void checkAdjusting(String id, Step step) {
         SagaState stored = SagaState.EMPTY;
-        for (SagaEvent event : part.sagaLog(id)) {
+        for (SagaEvent event : participant.sagaLog(id)) {
             stored = stored.apply(event);
         }
-        // a command may outlive what its agent stored of it later
+        // A leftover command may finish after the end of the change is stored.
         if (stored.adjusting().isEmpty()
-                && part.sagaLog(id).stream().noneMatch(SagaEvent.AdjustEnded.class::isInstance)) {
-            throw new World.Violation("I3", part.name + " changes " + step.id() + " before its intent is stored");
+                && participant.sagaLog(id).stream().noneMatch(SagaEvent.AdjustEnded.class::isInstance)) {
+            throw new World.Violation(
+                    "I3", participant.name + " changes " + step.id() + " before its intent is stored");
         }
     }
 
@@ -332,49 +337,52 @@ final class Hands {
         boolean wasOpen = isOpen();
         if (resource instanceof Resource.PrimaryVolume p) {
             // As in PrimaryAdapter, a running primary keeps its link when its volume is changed.
-            boolean running = served && part.isPrimary() && !part.side.broken && part.side.claim.equals(p.claim());
-            String error = running ? "" : part.group.mirror.promote(part, p.claim());
+            boolean running = served
+                    && participant.isPrimary()
+                    && !participant.copy.broken
+                    && participant.copy.claim.equals(p.claim());
+            String error = running ? "" : participant.group.mirror.promote(participant, p.claim());
             if (!error.isEmpty()) {
                 return error;
             }
         } else if (resource instanceof Resource.MirroredVolume m) {
-            String error = part.group.mirror.connect(part, m.claim());
+            String error = participant.group.mirror.connect(participant, m.claim());
             if (!error.isEmpty()) {
                 return error;
             }
         } else if (step.phase() == Phase.OPEN) {
-            boolean ready =
-                    isApplied("interface fo0") && (!part.group.hasVolume() || (part.isPrimary() && part.isMounted()));
+            boolean ready = isApplied("interface fo0")
+                    && (!participant.group.hasVolume() || (participant.isPrimary() && participant.isMounted()));
             if (!ready) {
-                throw new World.Violation("I6", part.name + " opens with nothing behind the address");
+                throw new World.Violation("I6", participant.name + " opens with nothing behind the address");
             }
-            if (resource instanceof Resource.RaisedInterface && !part.passes()) {
+            if (resource instanceof Resource.RaisedInterface && !participant.passes()) {
                 return "the gateway does not answer through an interface whose lease has run out";
             }
         }
         units.applied(resource);
         if (!resource.isProof()) {
-            host.put(resource.title(), Facts.of("is", "applied"));
+            resources.put(resource.title(), Facts.of("is", "applied"));
             changed();
         }
         if (resource instanceof Resource.ClosedInterface closed) {
-            Nic nic = closed.definition().nics().get(part.name);
-            leaseLost |= made.filter(was -> !Objects.equals(was.nics().get(part.name), nic))
+            Nic nic = closed.definition().nics().get(participant.name);
+            leaseLost |= made.filter(was -> !Objects.equals(was.nics().get(participant.name), nic))
                     .isPresent();
             made = Optional.of(closed.definition());
         }
         leaseLost &= !(resource instanceof Resource.IsolationLease);
-        part.gated &= !(leaseLost && step.phase() == Phase.OPEN);
-        part.gated |= resource instanceof Resource.IsolationLease;
+        participant.gated &= !(leaseLost && step.phase() == Phase.OPEN);
+        participant.gated |= resource instanceof Resource.IsolationLease;
         if (resource instanceof Resource.GroupHost) {
-            part.gated = false; // it is another one than that which was left
+            participant.gated = false; // A new namespace has no lease filter.
         }
         if (resource instanceof Resource.OpenInterface) {
-            world.tell(part.name + " OPENS" + part.group.of());
+            world.log(participant.name + " OPENS" + participant.group.label());
             // An interface that reopens under an expired lease passes nothing, just as before it closed.
             boolean first = !served && !wasOpen;
-            openedBehindGate |= first && passedBeforeOpening && !part.passes() && !part.lossPutUpWith();
-            if (part.passes() || (first && !openedBehindGate)) {
+            openedBehindGate |= first && passedBeforeOpening && !participant.passes() && !participant.lossAccepted();
+            if (participant.passes() || (first && !openedBehindGate)) {
                 opened();
             }
         }
@@ -382,64 +390,66 @@ final class Hands {
     }
 
     void leaseRenewed() {
-        if (openedBehindGate && part.isOpen()) {
+        if (openedBehindGate && participant.isOpen()) {
             opened();
         }
     }
 
     private void opened() {
         openedBehindGate = false;
-        part.group.opened(part, part.lossPutUpWith());
+        participant.group.opened(participant, participant.lossAccepted());
     }
 
     private String undo(Step step, Facts was) {
         units.reverted(step.resource());
         String title = step.resource().title();
         if (step.resource() instanceof Resource.PrimaryVolume p) {
-            part.group.mirror.demote(part, was.values());
-            // what mirrors it ends with it
-            host.keySet()
+            participant.group.mirror.demote(participant, was.values());
+            // Demoting a volume also stops its mirror.
+            resources
+                    .keySet()
                     .removeIf(
                             other -> other.startsWith("mirror of " + p.volume().name() + " "));
         }
         if (step.resource() instanceof Resource.OpenInterface && isApplied(title)) {
-            world.tell(part.name + " closes" + part.group.of());
+            world.log(participant.name + " closes" + participant.group.label());
         }
         if (was.isNothing()
                 || was.equals(Facts.NOTHING.withForcedUnmount())
                 || was.get("served").equals("yes")
                 || step.resource() instanceof Resource.PrimaryVolume) {
-            host.remove(title);
+            resources.remove(title);
         } else {
-            host.put(title, was);
+            resources.put(title, was);
         }
         changed();
         return "";
     }
 
-    /** I6: the address goes before what is behind it. */
+    /** I6: the address must close before the resources behind it stop. */
     private void checkClosed(Step step) {
-        if (step.phase() != Phase.OPEN && step.phase() != Phase.SERVICES && part.isOpen()) {
-            throw new World.Violation("I6", part.name + " takes " + step.id() + " away from behind an open address");
+        if (step.phase() != Phase.OPEN && step.phase() != Phase.SERVICES && participant.isOpen()) {
+            throw new World.Violation(
+                    "I6", participant.name + " takes " + step.id() + " away from behind an open address");
         }
     }
 
-    /** I2: undone is as before. What an earlier, failed rollback left to the operator was there before. */
+    /** I2: a rollback restores the prior state, which includes whatever an earlier failed rollback left behind. */
     void ended(String id, SagaState state) {
         SagaEvent.Outcome outcome = state.ended().orElseThrow().outcome();
         leftOver.remove(id);
         if (outcome == SagaEvent.Outcome.NEEDS_ATTENTION) {
-            leftOver.put(id, Map.copyOf(host));
+            leftOver.put(id, Map.copyOf(resources));
         } else if (outcome == SagaEvent.Outcome.UNDONE
                 && commands.stream().noneMatch(c -> c.tag.startsWith(id + "/") && !c.ended)
                 && !withoutLeftOvers().equals(before)) {
             throw new World.Violation(
-                    "I2", part.name + " " + id + " is undone, and the host is " + host + ", not " + before);
+                    "I2", participant.name + " " + id + " is undone, and the host is " + resources + ", not " + before);
         }
     }
 
     private Map<String, Facts> withoutLeftOvers() {
-        Map<String, Facts> rest = new TreeMap<>(host);
+        Map<String, Facts> rest = new TreeMap<>(resources);
         for (Map<String, Facts> left : leftOver.values()) {
             left.forEach((title, facts) -> {
                 if (rest.remove(title, facts) && before.containsKey(title)) {
@@ -454,7 +464,7 @@ final class Hands {
         commands.stream().filter(c -> c.tag.equals(id + "/" + step.id())).forEach(c -> c.ended = true);
     }
 
-    /** Some of its commands die with it, others are on their own. */
+    /** Ends some of the agent's commands at random. The rest continue as orphans. */
     void agentGone() {
         agent++;
         commands.forEach(c -> c.ended |= world.chance(0.6));
@@ -467,8 +477,8 @@ final class Hands {
         commands.clear();
         busyUntil.clear();
         leftOver.clear();
-        host.clear();
-        host.putAll(before);
+        resources.clear();
+        resources.putAll(before);
         changed();
     }
 }

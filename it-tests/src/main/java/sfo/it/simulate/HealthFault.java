@@ -4,7 +4,7 @@ import java.util.List;
 import sfo.protocol.model.Fault;
 
 /** A fault of an appliance that keeps running. Each lasts until it is repaired, or until everything is healed. */
-enum Ailment {
+enum HealthFault {
     DEAD_DISK(Fault.Kind.DISK, false),
     HUNG_DISK(Fault.Kind.DISK, true),
     DEAD_DAEMON(Fault.Kind.DAEMON, false),
@@ -19,12 +19,12 @@ enum Ailment {
     SHARED_SERVER_FAULT(Fault.Kind.SERVER, false),
     DAMAGED_DATA(Fault.Kind.DAMAGE, false);
 
-    static final List<Ailment> ALL = List.of(values());
+    static final List<HealthFault> ALL = List.of(values());
 
     private final Fault.Kind kind;
     private final boolean hangs;
 
-    Ailment(Fault.Kind kind, boolean hangs) {
+    HealthFault(Fault.Kind kind, boolean hangs) {
         this.kind = kind;
         this.hangs = hangs;
     }
