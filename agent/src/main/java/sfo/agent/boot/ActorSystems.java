@@ -33,12 +33,14 @@ import sfo.protocol.peer.Hello;
  */
 final class ActorSystems implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ActorSystems.class);
-    private static final Duration END = Duration.ofMillis(2500);
-    /** Of a peer's kernel, not of its agent; longer than what its cables may be out without a new connection. */
-    private static final Duration SILENCE = Duration.ofSeconds(20);
+    private static final Duration STOP_TIMEOUT = Duration.ofMillis(2500);
+    /**
+     * The TCP timeout for a peer's kernel, not its agent. Long enough for a connection to survive a brief link failure.
+     */
+    private static final Duration PEER_TCP_TIMEOUT = Duration.ofSeconds(20);
 
     private static final long RETRY_MILLIS = 1000;
-    /** In order, an actor system ends within two seconds. */
+    /** A normal shutdown of an actor system takes less than two seconds. */
     private static final long STUCK_MILLIS = 3000;
 
     private final Settings settings;
@@ -59,14 +61,18 @@ final class ActorSystems implements AutoCloseable {
     private volatile boolean closing;
     private volatile boolean asked;
 
-    /** @param guardian of the next one */
+    /** @param guardian creates the root behavior of each new actor system */
     ActorSystems(Settings settings, SSLContext tls, Supplier<Behavior<Void>> guardian) {
         this.settings = settings;
         this.tls = tls;
         this.guardian = guardian;
     }
 
-    /** The first one. @throws RuntimeException if it can't start; those that follow are tried again */
+    /**
+     * Starts an actor system.
+     *
+     * @throws RuntimeException if it cannot start; only restarts are retried
+     */
     void start() {
         cluster = Optional.empty();
         members = List.of();
@@ -81,10 +87,13 @@ final class ActorSystems implements AutoCloseable {
         started.getWhenTerminated().whenComplete((done, error) -> onLifecycle(this::systemEnded, 0));
     }
 
-    /** Artery only reads from those that its peers opened: of one without power it would keep them for good. */
+    /**
+     * Sets a TCP timeout. Artery never writes to inbound connections, so it would not notice that a peer has lost
+     * power.
+     */
     private static void boundSilence() {
         try {
-            Native.boundOwnSilence(SILENCE);
+            Native.boundOwnSilence(PEER_TCP_TIMEOUT);
         } catch (IOException e) {
             log.warn(
                     "cannot set a TCP timeout, so connections to peers that lose power will stay open: {}",
@@ -123,7 +132,7 @@ final class ActorSystems implements AutoCloseable {
         }
     }
 
-    /** Ends the one that runs now; nothing happens if that is under way. */
+    /** Restarts the actor system, unless a restart is already in progress. */
     void restart(String why) {
         ActorSystem<Void> now = system;
         onLifecycle(
@@ -141,8 +150,8 @@ final class ActorSystems implements AutoCloseable {
 
     /**
      * Artery waits without a limit for its streams to end, and one to a peer that has quarantined this system may take
-     * as long as TCP does: a quarter of an hour (akka-core#30326; Pekko bounded it in pekko#3317). Streams whose
-     * supervisor ends, end.
+     * as long as TCP does: a quarter of an hour (akka-core#30326; Pekko bounded it in pekko#3317). Stopping their
+     * supervisor aborts them.
      */
     private void endStreams(ActorSystem<Void> ending) {
         if (ending == system) {
@@ -154,12 +163,12 @@ final class ActorSystems implements AutoCloseable {
         }
     }
 
-    /** Empty while there is none. */
+    /** The running actor system; empty during a restart. */
     Optional<ActorSystem<Void>> now() {
         return Optional.ofNullable(system);
     }
 
-    /** Of the newest one. */
+    /** The uid of the most recently started actor system. */
     long uid() {
         return uid;
     }
@@ -168,7 +177,7 @@ final class ActorSystems implements AutoCloseable {
         return cluster;
     }
 
-    /** It is in this cluster now, or in none. */
+    /** Records the cluster that this agent belongs to, if any. */
     void joined(Optional<Hello.Cluster> now) {
         cluster = now;
     }
@@ -177,12 +186,12 @@ final class ActorSystems implements AutoCloseable {
         return members;
     }
 
-    /** It sees these now. */
+    /** Records the cluster's current members. */
     void sees(List<Hello.Member> now) {
         members = now;
     }
 
-    /** No other one follows. Waits a moment for the end of the last one. */
+    /** Stops the actor system without a restart, and waits briefly for it to terminate. */
     void end() {
         closing = true;
         ActorSystem<Void> now = system;
@@ -192,8 +201,8 @@ final class ActorSystems implements AutoCloseable {
             now.terminate();
         }
         try {
-            if (!ended.await(END.toMillis(), TimeUnit.MILLISECONDS)) {
-                log.warn("the actor system did not stop within {}; continuing anyway", END);
+            if (!ended.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                log.warn("the actor system did not stop within {}; continuing anyway", STOP_TIMEOUT);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -57,7 +57,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
     private volatile @Nullable ActorRef<Membership.Command> membership;
 
     /**
-     * Checks what has to hold, and starts.
+     * Runs the startup checks and starts the agent.
      *
      * @param parts opened and started in this order
      * @throws StartRefused if a check fails; nothing is left running
@@ -299,7 +299,8 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         return system().map(
                         now -> AskPattern.ask(membership(), Membership.Get::new, Duration.ofSeconds(2), now.scheduler())
                                 .toCompletableFuture()
-                                // an actor system that ends takes its clock along, and the ask's own limit with it
+                                // The ask's own timeout never fires if the actor system terminates, because its
+                                // scheduler stops too.
                                 .orTimeout(3, TimeUnit.SECONDS))
                 .orElseGet(() ->
                         CompletableFuture.failedFuture(new IllegalStateException("the actor system is restarting")));

@@ -29,7 +29,7 @@ final class Guardian {
                 parts.forEach(part -> part.start(context, agent));
                 // a peer may have been added after an actor read the settings, but before it could be told
                 agent.tellActorsOfPeers();
-                // last: a part's actors are there before a peer can reach them as members
+                // Join last, so that the parts' actors exist before peers can send to them.
                 context.watch(context.spawn(GroupJoiner.create(agent), "joiner"));
                 return Behaviors.ignore();
             });

@@ -123,7 +123,7 @@ public final class Main implements Runnable {
         run(config, Parts::of);
     }
 
-    /** The same, made of other parts. */
+    /** Runs an agent with the given parts. */
     public static void run(Path config, Function<Settings, List<Part>> parts) {
         run(SettingsFile.load(config), parts);
     }
@@ -152,7 +152,7 @@ public final class Main implements Runnable {
         agent.beforeStop();
         agent.close();
         log.info("ended");
-        // a service manager is told that this was no failure: the JVM alone would exit with 143
+        // Report a clean stop to the service manager. The JVM's own exit code would be 143.
         Runtime.getRuntime().halt(0);
     }
 }

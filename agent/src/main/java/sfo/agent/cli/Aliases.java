@@ -5,7 +5,10 @@ import java.util.List;
 
 /** Rewrites NMC command syntax and {@code --version} to the equivalent subcommand. Has no side effects. */
 final class Aliases {
-    /** {@code NAME} stands for one word that is no option; what follows a pattern is kept. The first match counts. */
+    /**
+     * A rewrite rule. {@code NAME} matches one argument other than an option, and trailing arguments are kept. The
+     * first matching rule wins.
+     */
     private record Form(List<String> pattern, List<String> verb) {
         static Form of(String pattern, String verb) {
             return new Form(List.of(pattern.split(" ")), List.of(verb.split(" ")));

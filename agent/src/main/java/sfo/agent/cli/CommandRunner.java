@@ -84,11 +84,11 @@ public final class CommandRunner {
     private CommandRunner() {}
 
     /**
-     * One request.
+     * Runs one command line.
      *
      * @param supplier throws IllegalStateException while the agent has no operations
      * @return the exit code
-     * @throws Console.Gone if the operator left before the end
+     * @throws Console.Gone if the operator disconnected before it finished
      */
     public static int run(List<String> argv, Console console, Supplier<Operations> supplier, int uid, String user) {
         return run(argv, new Session(console, supplier, uid, user, Clock.systemUTC()));
@@ -206,7 +206,7 @@ public final class CommandRunner {
                 .orElseGet(() -> wholeTree(factory));
         // An argument that starts with "@", such as a --reason, must not make the agent read a file.
         root.setExpandAtFiles(false);
-        adorn(root, width);
+        configure(root, width);
         return root;
     }
 
@@ -222,7 +222,7 @@ public final class CommandRunner {
         return command.name().equals(name) || List.of(command.aliases()).contains(name);
     }
 
-    private static void adorn(CommandLine line, int width) {
+    private static void configure(CommandLine line, int width) {
         line.getCommandSpec()
                 .usageMessage()
                 .width(Math.max(60, Math.min(width, 100)))
@@ -234,10 +234,10 @@ public final class CommandRunner {
                 .exitCodeListHeading("%nExit codes:%n")
                 .exitCodeList(EXIT_CODES);
         line.setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF));
-        line.getSubcommands().values().forEach(sub -> adorn(sub, width));
+        line.getSubcommands().values().forEach(sub -> configure(sub, width));
     }
 
-    /** Loads what a first command needs. */
+    /** Loads the parser and JSON classes, so that the first command is fast. */
     public static void warmUp() {
         CommandLine words = tree(List.of("status"), 80, verb -> {});
         words.parseArgs("status", "--json");

@@ -54,16 +54,16 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
-/** Proves and validates, touching nothing: collects what the rules decide on, everything at once. */
+/** Collects the evidence for a failover decision, in parallel and without changing anything. */
 final class Assessor {
-    /** As long as the wire is asked: no second try of TCP would come before a whole second. */
-    private static final Duration PROBE = Duration.ofMillis(300);
+    /** The timeout of a network probe. A longer wait would gain little, because TCP retransmits only after a second. */
+    private static final Duration PROBE_TIMEOUT = Duration.ofMillis(300);
 
     /** For one inspection of this host. A host that is merely busy must not refuse a failover. */
-    private static final Duration LOOK = Duration.ofSeconds(15);
+    private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(15);
 
-    /** A directory service may be away with the appliance that failed: no failover waits for it any longer. */
-    private static final Duration ACCOUNTS = Duration.ofSeconds(1);
+    /** The timeout of account lookups. It is short because the directory service may have failed with the peer. */
+    private static final Duration ACCOUNTS_TIMEOUT = Duration.ofSeconds(1);
 
     private final GroupEnvironment around;
 
@@ -80,10 +80,10 @@ final class Assessor {
     }
 
     /**
-     * Validates, and proves death if that is asked for.
+     * Checks readiness and, if requested, probes the failed appliance.
      *
-     * @param lastSign the last sign of life of the failed appliance
-     * @param evidence on its death that is there already
+     * @param lastSign that appliance's last response
+     * @param evidence the liveness evidence already collected
      */
     CompletionStage<Assessment> assess(
             MemberEffect.Assess ask, Supplier<Optional<PeerResponse>> lastSign, List<EvidenceView> evidence) {
@@ -100,7 +100,7 @@ final class Assessor {
                         .thenApply(Optional::of)
                         .toCompletableFuture();
         CompletionStage<Void> asked =
-                ask.prove() && recent.isEmpty() ? questionsAreOut() : CompletableFuture.completedFuture(null);
+                ask.prove() && recent.isEmpty() ? afterProbesSent() : CompletableFuture.completedFuture(null);
         CompletionStage<List<String>> lacking =
                 asked.thenCompose(now -> around.runner().blocking(() -> lacks(served(ask, known))));
         CompletionStage<Optional<Reason>> fence = fence(ask, lastSign);
@@ -108,8 +108,8 @@ final class Assessor {
                 .newestGood(ask.from(), known.name())
                 .thenCombine(asked, (newest, now) -> newest)
                 .thenCompose(newest -> around.runner()
-                        .blocking(() -> look(ask, newest))
-                        .thenCombine(accounts(ask, newest), Seen::warning))
+                        .blocking(() -> inspect(ask, newest))
+                        .thenCombine(accounts(ask, newest), Inspection::warning))
                 .thenCombine(lacking, (seen, lacks) -> seen.lacking(lacks))
                 .thenCombine(dossier, (seen, proof) -> {
                     List<Reason> reasons = new ArrayList<>();
@@ -142,7 +142,7 @@ final class Assessor {
                 });
     }
 
-    /** Whether its fence device could be used; a failover that is carried out finds that out by itself. */
+    /** Checks that the peer's fence device is usable. A real failover skips this, because it uses the device. */
     private CompletionStage<Optional<Reason>> fence(
             MemberEffect.Assess ask, Supplier<Optional<PeerResponse>> lastSign) {
         Optional<Settings.Fence> fence = peer(ask.from()).flatMap(Settings.Peer::fence);
@@ -171,13 +171,13 @@ final class Assessor {
                 .findFirst();
     }
 
-    /** All else is looked at in the silence after the proof's questions, which is longer; before, it would only delay them. */
-    private static CompletionStage<Void> questionsAreOut() {
+    /** Delays the host inspection until the probes have been sent, so that it runs while they wait for answers. */
+    private static CompletionStage<Void> afterProbesSent() {
         return CompletableFuture.runAsync(() -> {}, CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS));
     }
 
-    /** What there is on this host, and in the backup. */
-    private record Seen(
+    /** The results of inspecting this host and the config backup. */
+    private record Inspection(
             GroupDefinition group,
             Optional<String> flaw,
             Map<String, Mirror.Found> found,
@@ -185,12 +185,12 @@ final class Assessor {
             List<String> startedAtBoot,
             List<String> lacks,
             List<Reason> reasons) {
-        Seen lacking(List<String> what) {
-            return new Seen(group, flaw, found, devices, startedAtBoot, what, reasons);
+        Inspection lacking(List<String> what) {
+            return new Inspection(group, flaw, found, devices, startedAtBoot, what, reasons);
         }
 
-        Seen warning(List<Reason> ofAccounts) {
-            return new Seen(
+        Inspection warning(List<Reason> ofAccounts) {
+            return new Inspection(
                     group,
                     flaw,
                     found,
@@ -222,11 +222,12 @@ final class Assessor {
                                 ask.from(),
                                 there,
                                 around.self(),
-                                around.host().accounts(named, Call.within(ACCOUNTS))))
+                                around.host().accounts(named, Call.within(ACCOUNTS_TIMEOUT))))
                 .exceptionally(e -> List.of(AccountRules.unknown(String.valueOf(e.getMessage()))));
     }
 
-    private Seen look(MemberEffect.Assess ask, GroupEnvironment.BackupSource.Newest newest) throws HostException {
+    private Inspection inspect(MemberEffect.Assess ask, GroupEnvironment.BackupSource.Newest newest)
+            throws HostException {
         GroupDefinition known = ask.known();
         GroupDefinition group = BackupRules.newer(known, newest.inventory());
         Map<String, Mirror.Found> found = reach(group, group.volumes());
@@ -248,28 +249,29 @@ final class Assessor {
         for (FailoverInterface slot : group.interfaces()) {
             slot.addresses().forEach(a -> travels.add(a.host()));
         }
-        List<NicView> nics = around.host().nics(Call.within(LOOK));
+        List<NicView> nics = around.host().nics(Call.within(INSPECT_TIMEOUT));
         List<String> devices = nics.stream().map(NicView::device).toList();
         List<Reason> taken = new ArrayList<>(ReadinessRules.addressesTaken(group, nics));
         taken.addAll(HostRules.nics(group, around.self(), nics));
         around.host()
-                .taken(served(ask, group), Call.within(LOOK))
+                .taken(served(ask, group), Call.within(INSPECT_TIMEOUT))
                 .forEach(it -> taken.add(ReadinessRules.taken(it.what(), it.mend())));
-        taken.addAll(around.host().probeUnits(served(ask, group), Call.within(LOOK)));
+        taken.addAll(around.host().probeUnits(served(ask, group), Call.within(INSPECT_TIMEOUT)));
         for (Volume volume : group.volumes()) {
-            taken.addAll(around.host().mirror().findings(group.name(), volume, Call.within(LOOK)));
+            taken.addAll(around.host().mirror().findings(group.name(), volume, Call.within(INSPECT_TIMEOUT)));
         }
         Optional<String> flaw = newest.inventory().isPresent() || (ask.justHandedOver() && newest.lacksGroup())
                 ? Optional.empty()
                 : Optional.of(newest.flaw());
-        return new Seen(group, flaw, found, devices, around.host().startedAtBoot(travels, pools), List.of(), taken);
+        return new Inspection(
+                group, flaw, found, devices, around.host().startedAtBoot(travels, pools), List.of(), taken);
     }
 
-    /** By volume. */
+    /** Inspects each volume's storage, and returns the results by volume name. */
     private Map<String, Mirror.Found> reach(GroupDefinition group, List<Volume> volumes) throws HostException {
         Map<String, Mirror.Found> found = new HashMap<>();
         for (Volume volume : volumes) {
-            found.put(volume.name(), around.host().mirror().reach(group.name(), volume, Call.within(LOOK)));
+            found.put(volume.name(), around.host().mirror().reach(group.name(), volume, Call.within(INSPECT_TIMEOUT)));
         }
         return found;
     }
@@ -286,7 +288,7 @@ final class Assessor {
                 : group;
     }
 
-    /** What this host lacks, each once. */
+    /** This host's missing prerequisites for the group, without duplicates. */
     private List<String> lacks(GroupDefinition group) {
         return around.host().lacks(plugin -> Prerequisites.uses(group, plugin)).stream()
                 .map(lack -> lack.what() + ": " + lack.mend())
@@ -294,7 +296,7 @@ final class Assessor {
                 .toList();
     }
 
-    /** Whether it may be taken over from, as far as only its death could forbid that. */
+    /** Whether the liveness evidence alone would permit a failover from the appliance. */
     CompletionStage<Boolean> isDead(
             GroupDefinition group,
             String from,
@@ -336,7 +338,11 @@ final class Assessor {
                         : prove(group, from, lastSign, evidence));
     }
 
-    /** @param evidence on its death that is there already */
+    /**
+     * Probes the appliance and builds its liveness report.
+     *
+     * @param evidence the evidence already collected
+     */
     CompletionStage<DossierView> prove(
             GroupDefinition group,
             String from,
@@ -366,7 +372,7 @@ final class Assessor {
         List<CompletableFuture<Probes>> wires = new ArrayList<>();
         List<InetAddress> own =
                 List.of(Cidr.literal("peer", peer.host()), Cidr.literal("mirror-address", peer.mirrorAddress()));
-        Word word = new Word(from, lastSign, began);
+        LastContact word = new LastContact(from, lastSign, began);
         wires.add(wire("appliance", own, witnesses(), Optional.empty(), word));
         for (FailoverInterface slot : group.interfaces()) {
             Nic nic = slot.nics().get(around.self());
@@ -384,18 +390,18 @@ final class Assessor {
                         probes.addAll(wire.join().probes());
                         witnesses.addAll(wire.join().witnesses());
                     }
-                    probes.add(onSameWire(answer, probes));
+                    probes.add(onSameNic(answer, probes));
                     return new Probes(probes, witnesses);
                 });
     }
 
-    /** The last word of an appliance whose death is to be proved, or its last answer: who answers hears this one. */
-    private final class Word {
+    /** Tracks the probed appliance's last message or probe answer. An answer shows that it can hear this appliance. */
+    private final class LastContact {
         private final String from;
         private final Supplier<Optional<PeerResponse>> lastSign;
         private final long proofBegan;
 
-        Word(String from, Supplier<Optional<PeerResponse>> lastSign, long proofBegan) {
+        LastContact(String from, Supplier<Optional<PeerResponse>> lastSign, long proofBegan) {
             this.from = from;
             this.lastSign = lastSign;
             this.proofBegan = proofBegan;
@@ -427,16 +433,21 @@ final class Assessor {
     }
 
     private CompletableFuture<Probes> wire(
-            String what, List<InetAddress> targets, List<InetAddress> witnesses, Optional<String> device, Word word) {
+            String what,
+            List<InetAddress> targets,
+            List<InetAddress> witnesses,
+            Optional<String> device,
+            LastContact word) {
         List<InetAddress> all = new ArrayList<>(targets);
         witnesses.stream().filter(w -> !targets.contains(w)).forEach(all::add);
         return around.runner()
                 .blocking(() -> {
                     List<Probe> probes = new ArrayList<>();
                     List<Probe> seen = new ArrayList<>();
-                    for (LifeProbe.Finding f : around.host().probe().probe(all, device, Call.within(LOOK))) {
+                    for (LifeProbe.Finding f : around.host().probe().probe(all, device, Call.within(INSPECT_TIMEOUT))) {
                         boolean target = targets.contains(f.address());
-                        // only an answer shows that what is asked through that NIC gets there: so it is with witnesses
+                        // Unsolicited traffic counts only for the peer. A ping target must answer, to show that probes
+                        // leave this NIC.
                         boolean speaksOn = target && !f.answered() && LivenessRules.speaksOn(f.sent(), word.age());
                         Probe probe = new Probe(
                                 what + " " + f.address().getHostAddress(),
@@ -462,12 +473,15 @@ final class Assessor {
                 + " ms ago: it is running but cannot receive from this appliance";
     }
 
-    /** A connection, or its refusal by the host's kernel, is a sign of life; on loopback the kernel is our own. */
+    /**
+     * Probes the hello port. A refused connection also shows that the host is alive, except on loopback, where our own
+     * kernel refuses it.
+     */
     private static Probe hello(Settings.Peer peer) {
         String channel = "hello " + peer.host() + ":" + peer.helloPort();
         InetAddress host = Cidr.literal("peer", peer.host());
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(host, peer.helloPort()), (int) PROBE.toMillis());
+            socket.connect(new InetSocketAddress(host, peer.helloPort()), (int) PROBE_TIMEOUT.toMillis());
             return new Probe(channel, Optional.empty(), true, Heard.ANSWER, "the agent accepts connections");
         } catch (ConnectException refused) {
             boolean kernel = !host.isLoopbackAddress()
@@ -482,8 +496,8 @@ final class Assessor {
         }
     }
 
-    /** The hello goes over the wire that leads to the appliance. */
-    private static Probe onSameWire(Probe hello, List<Probe> probes) {
+    /** Attributes the hello probe to the NIC that leads to the appliance. */
+    private static Probe onSameNic(Probe hello, List<Probe> probes) {
         return probes.isEmpty()
                 ? hello
                 : new Probe(

@@ -135,7 +135,7 @@ final class EffectRunner {
         mirrors.tell(new Mirrors.Wanted(me.group(), set.volume(), set.enabled(), operators.error(set.requestId())));
     }
 
-    /** On any channel. */
+    /** The appliance's last response on any channel. */
     private Optional<PeerResponse> lastSign(String appliance) {
         return PeerResponse.last(Stream.concat(
                 Optional.ofNullable(memory.get().liveness().responses().get(appliance)).stream(),

@@ -20,12 +20,12 @@ import sfo.protocol.peer.PeerMessage;
 /**
  * The settings, host and services that the actors of this package depend on.
  *
- * @param storable whether the disk takes what is to be stored
+ * @param storable whether the journal's disk is writable
  * @param reserve the disk space that is reserved for a handover
- * @param known told what the hello says of a group, and whether an operation is open
+ * @param known receives a group's state for the hello endpoint, and whether an operation is open
  * @param expiries of the certificates that the agent has loaded, by file
- * @param repaired when the journal was repaired, if it may lack something since
- * @param boot this boot's identity: another one means that the host forgot what it served
+ * @param repaired when the journal was repaired, if it may have lost events
+ * @param boot this boot's identity: after a reboot, nothing is served any more
  */
 public record GroupEnvironment(
         Settings settings,
@@ -45,21 +45,21 @@ public record GroupEnvironment(
         CompletionStage<Void> free();
     }
 
-    /** The way to the same actors on other appliances, whatever the cluster thinks of them. Never blocks, may lose. */
+    /** Sends messages to other appliances, regardless of cluster membership. Never blocks, and may lose messages. */
     public interface Peers {
         void tell(String appliance, PeerMessage message);
 
-        /** When anything of it was heard on another channel than its groups' heartbeats, since this agent started. */
+        /** The appliance's last response other than a group heartbeat, since this agent started. */
         default Optional<PeerResponse> lastSeen(String appliance) {
             return Optional.empty();
         }
 
-        /** Whether it did not answer when it was asked last. Not if its host is there, and only its agent is not. */
+        /** Whether the last hello got no response. False if the host responds and only its agent is down. */
         default boolean isSilent(String appliance) {
             return false;
         }
 
-        /** What {@code appliance} answers of a group when it is asked outside the cluster; empty if it does not answer. */
+        /** Asks the appliance's hello endpoint for its claim on the group; empty if it does not answer. */
         default CompletionStage<Optional<Hello.GroupClaim>> ask(String appliance, String group) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
@@ -67,7 +67,7 @@ public record GroupEnvironment(
         /** A message of this appliance has arrived through the cluster's transport. */
         default void heardDirectly(String appliance) {}
 
-        /** To each, outside the cluster; the answers come to every group. */
+        /** Sends a hello to every peer. Each group receives the answers. */
         default void sayHello() {}
 
         /** Takes a failed-over appliance out of the cluster's membership. */
@@ -76,12 +76,12 @@ public record GroupEnvironment(
 
     /** The config backups that this appliance keeps of others, and makes of itself. */
     public interface BackupSource {
-        /** The newest good inventory of {@code appliance}, or what is wrong with what there is. */
+        /** The newest good inventory of {@code appliance}, or why there is none. */
         CompletionStage<Newest> newestGood(String appliance, String group);
 
         void changed(Inventory inventory);
 
-        /** @param lacksGroup there are good ones and no newer bad one, but they do not hold the group, or no longer */
+        /** @param lacksGroup whether the newest backup is valid but does not contain the group */
         record Newest(Optional<Inventory> inventory, String flaw, boolean lacksGroup) {}
     }
 

@@ -64,7 +64,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
 
     public record Show(CompletableFuture<GroupViews.Known> reply) implements Command {}
 
-    /** Mirrors a volume, or no longer; the answer is an error, or empty. */
+    /** Starts or stops a volume's mirror. The reply is an error, or empty. */
     public record MirrorWanted(Volume volume, boolean wanted, CompletableFuture<String> reply) implements Command {}
 
     public record ShowSaga(String saga, CompletableFuture<Views.SagaView> reply) implements Command {}
@@ -278,7 +278,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 around.storable().getAsBoolean());
     }
 
-    /** After a start, and again after the journal failed. */
+    /** Called when the journal has been replayed, at startup or after a failed write. */
     private void recovered(GroupState state) {
         timers.startTimerWithFixedDelay(new In(new Input.Tick()), Timings.HEARTBEAT);
         tellHolding(state);

@@ -48,7 +48,8 @@ import sfo.protocol.peer.SurveyMessage;
 
 /**
  * Remembers which groups this appliance knows, and is the parent of a {@link GroupMember} for each, of the
- * {@link Mirrors} and the {@link Services}. Takes what peers send about groups, mirrors and surveys, hence any kind of message.
+ * {@link Mirrors} and the {@link Services}. Its message type is {@code Object} because it also receives the peers'
+ * group, mirror and survey messages.
  */
 public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Groups.Known> {
     /** The time limit for listing the storage of this appliance. */
@@ -57,7 +58,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     /** Its name below {@code /user/agent}. */
     public static final String NAME = "groups";
 
-    private static final Duration LOOK = Duration.ofSeconds(5);
+    private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(5);
 
     /** Group names, in the order in which they were first heard of. */
     public record Known(long ordinal, List<String> groups) {
@@ -68,7 +69,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         }
     }
 
-    /** For the member of {@code group}, which is made if it is not there. */
+    /** Forwards a command to the group's member actor, which is spawned if necessary. */
     public record ToMember(String group, GroupMember.Command command) {}
 
     /** A message that came over the storage network. */
@@ -81,17 +82,17 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     public record Survey(
             String appliance, boolean storage, Optional<GroupDefinition> group, CompletableFuture<SurveyView> reply) {}
 
-    /** Asks a peer for the backing of a replica; the answer is why it refuses, or empty. A peer may never answer. */
+    /** Sends a peer a request about a replica's backing. The peer may refuse it, or never answer. */
     public record AskReplica(
             String appliance,
             Volume volume,
             MirrorMessage request,
             CompletableFuture<MirrorMessage.ReplicaCreated> reply) {}
 
-    /** For whoever runs the auto-services of groups that are served here. */
+    /** Forwards a command to the {@link Services} actor. */
     public record ToServices(Services.Command command) {}
 
-    /** The users and groups that shares name, as {@link AccountRules#text} has them. */
+    /** The users and groups that shares refer to, in the format of {@link AccountRules#text}. */
     private record Accounts(String text) {}
 
     /** A member's state after a change. */
@@ -120,7 +121,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         this.context = context;
         this.self = context.getSelf();
         this.around = around;
-        // who only votes has none
+        // A witness has no mirrors or auto-services.
         this.mirrors = around.settings().witness()
                 ? context.getSystem().ignoreRef()
                 : context.spawn(Mirrors.create(around), "mirrors");
@@ -225,7 +226,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 .thenRun((Known s) -> member(group).tell(command));
     }
 
-    /** Every change of what this appliance holds makes a new config backup. */
+    /** Creates a config backup whenever the groups that this appliance owns change. */
     private void holding(Known known, Holding c) {
         if (!c.equals(holdings.put(c.group(), c))) {
             backUp(known);
@@ -257,7 +258,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         BackupRules.inventory(around.self(), known.groups(), holdings, files).ifPresent(around.backups()::changed);
     }
 
-    /** A directory service may take its time: no backup waits for it. */
+    /** Looks up the accounts in the background, so that a slow directory service cannot delay a backup. */
     private void lookUpAccounts() {
         Set<String> named = AccountRules.named(
                 holdings.values().stream().flatMap(h -> h.definition().stream()).toList());
@@ -266,7 +267,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
             return;
         }
         around.runner()
-                .blocking(() -> AccountRules.text(around.host().accounts(named, Call.within(LOOK))))
+                .blocking(() -> AccountRules.text(around.host().accounts(named, Call.within(INSPECT_TIMEOUT))))
                 .whenComplete((text, error) -> {
                     if (error == null) {
                         self.tell(new Accounts(text));
@@ -329,7 +330,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         }
     }
 
-    /** @param withStorage whether to look at what its disks have, too */
+    /** @param withStorage whether to also discover storage */
     private void surveyed(boolean withStorage, Optional<GroupDefinition> group, Consumer<SurveyView> then) {
         CompletionStage<List<Reason>> findings = group.map(asked -> new HostFindings(around)
                         .of(
@@ -343,7 +344,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         around.runner()
                 .blocking(() -> new SurveyView(
                         around.self(),
-                        around.host().nics(Call.within(LOOK)),
+                        around.host().nics(Call.within(INSPECT_TIMEOUT)),
                         around.host().plugins(),
                         around.settings().witness(),
                         around.settings().peers().stream()

@@ -51,7 +51,7 @@ public final class GroupsPart implements Part {
         host.whenServerEnds(this::serverEnded);
     }
 
-    /** Without an actor system nobody is told: the next one looks at what it serves as it starts. */
+    /** During a restart of the actor system the event is dropped. The new actors check the servers when they start. */
     private void serverEnded(String group) {
         ActorRef<Object> registry = groups;
         if (registry != null && claims.containsKey(group)) {
@@ -59,7 +59,7 @@ public final class GroupsPart implements Part {
         }
     }
 
-    /** On a thread of the hello client. */
+    /** Runs on a thread of the hello client. */
     private void sighted(HelloWatch.Sighting sighting) {
         ActorRef<Object> registry = groups;
         if (registry != null) {
@@ -81,20 +81,20 @@ public final class GroupsPart implements Part {
     }
 
     public ReplicaChecksums checksums() {
-        return there(checksums);
+        return requireStarted(checksums);
     }
 
     /** @throws IllegalStateException while there is no actor system */
     public ActorRef<Object> registry() {
-        return there(groups);
+        return requireStarted(groups);
     }
 
     /** @throws IllegalStateException while there is no actor system */
     public ActorRef<Backups.Command> backups() {
-        return there(backups);
+        return requireStarted(backups);
     }
 
-    private static <T> T there(@Nullable T actor) {
+    private static <T> T requireStarted(@Nullable T actor) {
         if (actor == null) {
             throw new IllegalStateException("the agent is starting: try again in a second");
         }
@@ -110,7 +110,7 @@ public final class GroupsPart implements Part {
 
     @Override
     public List<PeerEndpoint<?>> endpoints() {
-        return List.of(there(detour).endpoint(this::relayed));
+        return List.of(requireStarted(detour).endpoint(this::relayed));
     }
 
     private void relayed(PeerMessage message) {
@@ -129,7 +129,7 @@ public final class GroupsPart implements Part {
                 runner.host().bootIdentity().orElse(agent.bootIdentity()),
                 agent.journalRepair().map(JournalRepair::at),
                 runner,
-                new ToPeers(agent, there(detour)),
+                new ToPeers(agent, requireStarted(detour)),
                 new FromBackups(context.getSystem(), vault),
                 () -> agent.diskFault().isEmpty(),
                 this::known,
@@ -137,7 +137,7 @@ public final class GroupsPart implements Part {
                 agent::makeRoom,
                 checksums());
         groups = context.spawn(Groups.create(around), Groups.NAME);
-        agent.hellos().remove(sightings); // one that watches outlives this actor system, too
+        agent.hellos().remove(sightings); // The listener outlives this actor system.
         agent.hellos().add(sightings);
     }
 
@@ -176,7 +176,7 @@ public final class GroupsPart implements Part {
     private record ToPeers(AgentContext agent, Detour detour) implements GroupEnvironment.Peers {
         @Override
         public void tell(String appliance, PeerMessage message) {
-            // a group may name one that the settings no longer do: nobody answers for it
+            // A group may name an appliance that has been removed from the settings. Drop those messages.
             if (agent.peerRegistry()
                     .find(appliance)
                     .filter(peer -> !detour.offer(peer, message))

@@ -11,16 +11,16 @@ import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.model.Volume;
 
-/** {@link Mirror#sums} of another appliance. */
+/** Requests {@link Mirror#sums} from another appliance. */
 @FunctionalInterface
 interface PeerSums {
     Duration LIMIT = Duration.ofSeconds(30);
     int TRIES = 3;
 
-    /** It may never answer. */
+    /** The stage may never complete. */
     CompletionStage<List<Long>> ask(String appliance, String group, Volume volume, long first, int count);
 
-    /** Waits for the answer, and asks again where none comes. On a thread for blocking work. */
+    /** Blocks until the peer answers, and retries after a timeout. */
     default List<Long> need(String appliance, String group, Volume volume, long first, int count) throws HostException {
         HostException silent = new HostException(appliance + " is not responding");
         for (int i = 0; i < TRIES; i++) {
@@ -29,7 +29,7 @@ interface PeerSums {
             try {
                 return answer.get(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
-                answer.cancel(false); // nobody waits for it any more
+                answer.cancel(false); // Marks the request as abandoned.
                 silent = new HostException(
                         appliance + " did not send the checksums of its replica of volume " + volume.name(), e);
             } catch (ExecutionException e) {

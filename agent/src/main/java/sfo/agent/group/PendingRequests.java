@@ -23,41 +23,41 @@ final class PendingRequests {
     private final Map<String, CompletableFuture<String>> errors = new HashMap<>();
 
     String asks(CompletableFuture<Answer> reply, Consumer<Progress> progress) {
-        String wish = UUID.randomUUID().toString();
-        wishes.put(wish, new Waiting(reply, progress, new HashMap<>()));
-        return wish;
+        String requestId = UUID.randomUUID().toString();
+        wishes.put(requestId, new Waiting(reply, progress, new HashMap<>()));
+        return requestId;
     }
 
     /** Registers a request whose reply is an error message, or the empty string on success. */
     String asks(CompletableFuture<String> reply) {
-        String wish = UUID.randomUUID().toString();
-        errors.put(wish, reply);
-        return wish;
+        String requestId = UUID.randomUUID().toString();
+        errors.put(requestId, reply);
+        return requestId;
     }
 
-    CompletableFuture<String> error(String wish) {
-        return Optional.ofNullable(errors.remove(wish)).orElseGet(CompletableFuture::new);
+    CompletableFuture<String> error(String requestId) {
+        return Optional.ofNullable(errors.remove(requestId)).orElseGet(CompletableFuture::new);
     }
 
-    void answer(String wish, Answer answer) {
-        @Nullable Waiting who = wishes.remove(wish);
+    void answer(String requestId, Answer answer) {
+        @Nullable Waiting who = wishes.remove(requestId);
         if (who != null) {
             who.reply().complete(answer);
         } else {
-            error(wish).complete(answer.text());
+            error(requestId).complete(answer.text());
         }
     }
 
-    void show(String wish, Progress news) {
-        @Nullable Waiting who = wishes.get(wish);
+    void show(String requestId, Progress news) {
+        @Nullable Waiting who = wishes.get(requestId);
         if (who != null) {
             who.progress().accept(news);
         }
     }
 
     /** Reports each change of a step once. */
-    void moved(String wish, String saga, SagaState state) {
-        @Nullable Waiting who = wishes.get(wish);
+    void moved(String requestId, String saga, SagaState state) {
+        @Nullable Waiting who = wishes.get(requestId);
         if (who == null) {
             return;
         }

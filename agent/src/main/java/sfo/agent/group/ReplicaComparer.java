@@ -21,10 +21,10 @@ import sfo.protocol.model.Volume;
 
 /** Compares a primary with its replica while clients write. Each appliance reads its own disk and sends only checksums. */
 final class ReplicaComparer {
-    /** Pieces at once: a peer's answer takes a moment, and nothing else waits long for its disk. */
+    /** Pieces per request: enough to amortise the round trip, and few enough not to monopolise the disk. */
     static final int AT_ONCE = 16;
 
-    /** Pieces that are looked at again together. */
+    /** How many mismatching pieces are collected before they are read again. */
     private static final int UNEQUAL = 256;
 
     private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -81,7 +81,7 @@ final class ReplicaComparer {
         return state.of(group, volume, Call.within(LIMIT));
     }
 
-    /** @throws HostException if they differ, or it can't be known */
+    /** @throws HostException if the replicas differ or cannot be compared */
     String compare(GroupDefinition group, Volume volume, GoOn goOn) throws HostException {
         String other = group.peersOf(self, volume).stream()
                 .findFirst()
@@ -110,7 +110,7 @@ final class ReplicaComparer {
             if (unequal.size() >= UNEQUAL || !more) {
                 restless += settle(other, group, volume, unequal, different, goOn);
             }
-            // half of the disks' time is left to clients
+            // Leave half of the disks' time to clients.
             LockSupport.parkNanos(System.nanoTime() - begun);
         }
         MirrorState now = state(group.name(), volume);
@@ -145,7 +145,7 @@ final class ReplicaComparer {
                 + "; check both disks";
     }
 
-    /** Looks at these until each is known, and forgets them; how many were written to all the time. */
+    /** Rereads and removes each mismatching piece until it has a verdict. Returns how many never stopped changing. */
     private long settle(
             String other,
             GroupDefinition group,

@@ -43,7 +43,7 @@ public final class ReplicaRequests {
                     if (m.volume().managedDrbd().isPresent()) {
                         mirror.destroy(m.group(), m.volume(), call);
                         if (!ReplicaRules.isMissing(state)) {
-                            mirror.wipeBacking(m.group(), m.volume(), call); // the new, empty file system
+                            mirror.wipeBacking(m.group(), m.volume(), call); // Discards the new, empty file system.
                         }
                     } else if (state.sync() == MirrorState.Sync.NEW && !ReplicaRules.isMissing(state)) {
                         mirror.destroy(m.group(), m.volume(), call);

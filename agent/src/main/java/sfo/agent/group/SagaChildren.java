@@ -37,7 +37,7 @@ final class SagaChildren {
         actor(id).tell(new FailoverSaga.Show(reply));
     }
 
-    /** As it was told last. */
+    /** The state that the saga last reported. */
     Optional<SagaState> last(String id) {
         return Optional.ofNullable(states.get(id));
     }

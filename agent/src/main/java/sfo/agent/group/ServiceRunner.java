@@ -26,12 +26,12 @@ import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.ServiceRun.Outcome;
 import sfo.protocol.model.Volume;
 
-/** Carries out single runs of auto-services. A run may take a day: each has a thread of its own, none of a failover's. */
+/** Runs auto-services. A run may take a day, so each gets its own thread and cannot starve a failover. */
 final class ServiceRunner {
     private static final Logger log = LoggerFactory.getLogger(Services.class);
-    private static final Duration LOOK = Duration.ofSeconds(20);
-    private static final Duration LONG = Duration.ofHours(24);
-    /** Files that move at once: their names are kept in memory. */
+    private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration RUN_TIMEOUT = Duration.ofHours(24);
+    /** The number of files to move in one batch, whose names are held in memory. */
     private static final int BATCH = 2000;
 
     private final ServiceRuns host;
@@ -46,24 +46,29 @@ final class ServiceRunner {
         this.clock = clock;
     }
 
-    /** How a run ended; {@code taken}, if the service may not run here. */
+    /**
+     * The result of a run.
+     *
+     * @param taken whether the service is not allowed to run here
+     */
     record End(ServiceHistory history, boolean taken) {}
 
     /**
-     * What is known of its runs; empty if that can't be known now.
+     * The result of reading a service's history.
      *
-     * @param allowed whether it may run here
-     * @param trouble why it can't be known
+     * @param allowed whether the service may run here
+     * @param trouble the error, if {@code history} is empty
      */
     record Read(Optional<ServiceHistory> history, boolean allowed, String trouble) {}
 
-    /** Once nothing of an earlier agent runs any more. The stage never fails. */
+    /** Ends the commands that an earlier agent left, and reads the history. The stage never fails. */
     CompletionStage<Read> history(String group, AutoService service) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        host.endLeft(group, service, Call.within(LOOK));
-                        return new Read(Optional.of(host.history(group, service, Call.within(LOOK))), true, "");
+                        host.endLeft(group, service, Call.within(INSPECT_TIMEOUT));
+                        return new Read(
+                                Optional.of(host.history(group, service, Call.within(INSPECT_TIMEOUT))), true, "");
                     } catch (TakenAway notYet) {
                         return new Read(Optional.empty(), false, text(notYet));
                     } catch (HostException | RuntimeException e) {
@@ -74,7 +79,11 @@ final class ServiceRunner {
                 work -> thread(service, work));
     }
 
-    /** @param begun with this run as its newest. The stage never fails */
+    /**
+     * Runs the service once. The stage never fails.
+     *
+     * @param begun the history, including the start of this run
+     */
     CompletionStage<End> run(GroupDefinition group, AutoService service, ServiceHistory begun) {
         return CompletableFuture.supplyAsync(() -> end(group, service, begun), work -> thread(service, work));
     }
@@ -88,9 +97,9 @@ final class ServiceRunner {
     private End end(GroupDefinition group, AutoService service, ServiceHistory begun) {
         ServiceRun run = begun.last().orElseThrow();
         try {
-            keep(group.name(), service, begun);
+            storeHistory(group.name(), service, begun);
             ServiceHistory ended = begun.endedBy(outcome(group, service, run));
-            Optional<String> unwritten = keep(group.name(), service, ended);
+            Optional<String> unwritten = storeHistory(group.name(), service, ended);
             return new End(
                     unwritten.map(why -> begun.endedBy(unwritten(ended, why))).orElse(ended), false);
         } catch (TakenAway e) {
@@ -98,10 +107,10 @@ final class ServiceRunner {
         }
     }
 
-    /** Why it can't be written; a volume that is full is no reason not to run what makes room. */
-    private Optional<String> keep(String group, AutoService service, ServiceHistory history) throws TakenAway {
+    /** Stores the history and returns any error. A full volume must not prevent a run that would free space. */
+    private Optional<String> storeHistory(String group, AutoService service, ServiceHistory history) throws TakenAway {
         try {
-            host.keep(group, service, history, Call.within(LOOK));
+            host.keep(group, service, history, Call.within(INSPECT_TIMEOUT));
             return Optional.empty();
         } catch (TakenAway e) {
             throw e;
@@ -125,7 +134,7 @@ final class ServiceRunner {
         String group = definition.name();
         try {
             if (!service.destination().isEmpty()) {
-                host.requireDestination(group, service, Call.within(LONG));
+                host.requireDestination(group, service, Call.within(RUN_TIMEOUT));
             }
             String text = switch (service.kind()) {
                 case SNAP -> snap(group, service, run.started());
@@ -133,7 +142,7 @@ final class ServiceRunner {
                 case SYNC ->
                     Destination.parse(service.destination()).isStream()
                             ? send(group, service, run.started())
-                            : host.sync(group, service, Call.within(LONG));
+                            : host.sync(group, service, Call.within(RUN_TIMEOUT));
                 case TIER -> tier(group, service, run.started());
             };
             return new ServiceRun(self, run.started(), Optional.of(clock.instant()), Outcome.DONE, text);
@@ -153,9 +162,9 @@ final class ServiceRunner {
     }
 
     private String snap(String group, AutoService service, Instant at) throws HostException {
-        Call call = Call.within(LONG); // one of the mirror's may be a copy
+        Call call = Call.within(RUN_TIMEOUT); // A snapshot of a mirror may be a full copy.
         String name = AutoRules.snapshot(service, host.snapshots(group, service, call), at);
-        List<String> gone = new ArrayList<>(expire(group, service, at, call)); // first too: it may need their room
+        List<String> gone = new ArrayList<>(expire(group, service, at, call)); // Frees space first.
         host.snapshot(group, service, name, call);
         gone.addAll(expire(group, service, at, call));
         return name + (gone.isEmpty() ? "" : "; removed " + String.join(", ", gone));
@@ -169,13 +178,15 @@ final class ServiceRunner {
         return gone;
     }
 
-    /** What the file system finds by its own checksums, where it has some; then both sides of the mirror. */
+    /** Scrubs the file system if it has checksums, and then compares the replicas. */
     private String scrub(GroupDefinition group, AutoService service) throws HostException {
         Volume volume = group.volume(service.volume()).orElseThrow();
         if (volume.bySnapshots()) {
-            return host.scrub(group.name(), service, Call.within(LONG)); // the other side has checksums of its own
+            return host.scrub(group.name(), service, Call.within(RUN_TIMEOUT)); // The replica has its own checksums.
         }
-        String own = AutoRules.hasChecksums(volume) ? host.scrub(group.name(), service, Call.within(LONG)) + "; " : "";
+        String own = AutoRules.hasChecksums(volume)
+                ? host.scrub(group.name(), service, Call.within(RUN_TIMEOUT)) + "; "
+                : "";
         if (sides.comparable(group.name(), volume)) {
             return own + sides.compare(group, volume, () -> host.needAllowed(group.name(), service));
         }
@@ -187,15 +198,15 @@ final class ServiceRunner {
         return own + not;
     }
 
-    /** Begins at the last snapshot that is on both sides, whoever sent that. */
+    /** Sends the changes since the newest common snapshot, whichever appliance sent it. */
     private String send(String group, AutoService service, Instant at) throws HostException {
-        Call call = Call.within(LONG);
+        Call call = Call.within(RUN_TIMEOUT);
         List<String> here = AutoRules.own(service, host.snapshots(group, service, call));
         List<String> there = AutoRules.own(service, host.sent(group, service, call));
         Optional<String> since = AutoRules.common(service, here, there);
         for (String old : here) {
             if (!since.equals(Optional.of(old))) {
-                host.removeSnapshot(group, service, old, call); // of a run that was cut off
+                host.removeSnapshot(group, service, old, call); // Left by an interrupted run.
             }
         }
         String name = AutoRules.snapshot(service, there, at);
@@ -215,7 +226,7 @@ final class ServiceRunner {
     }
 
     private String tier(String group, AutoService service, Instant now) throws HostException {
-        Call call = Call.within(LONG);
+        Call call = Call.within(RUN_TIMEOUT);
         int files = 0;
         int stayed = 0;
         long bytes = 0;

@@ -36,24 +36,24 @@ import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.model.ServiceRun;
 
 /**
- * Runs the auto-services of the groups that this appliance serves, by the {@link Timetable}. What is known of their runs is
- * read from the volumes, so that whoever serves next goes on with it.
+ * Runs the auto-services of the groups that this appliance serves, by the {@link Timetable}. Their history is stored on
+ * the volumes, so it fails over with them.
  */
 public final class Services extends AbstractBehavior<Services.Command> {
-    /** Until what could not be read, or may not run yet, is looked at again. */
-    private static final Duration AGAIN = Duration.ofSeconds(10);
-    /** For clocks that are set, and destinations that come and go, which nobody tells. */
-    private static final Duration AT_LEAST = Duration.ofMinutes(1);
+    /** The retry interval for a service that cannot be read or may not run yet. */
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
+    /** The longest time between checks. No event reports a changed clock or a destination that has returned. */
+    private static final Duration MAX_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     sealed interface Command {}
 
-    /** What this appliance serves of a group from now on; empty if nothing. */
+    /** The definition that this appliance now serves; empty if it does not serve the group. */
     record Serving(String group, Optional<GroupDefinition> definition) implements Command {}
 
     /** Answered when that run has ended. */
     public record RunNow(String group, String name, CompletableFuture<Answer> reply) implements Command {}
 
-    /** @param wrong by group */
+    /** @param wrong the services' problems, by group */
     public record Shown(List<ServiceView> services, Map<String, List<Reason>> wrong) {
         public static final Shown NOTHING = new Shown(List.of(), Map.of());
     }
@@ -62,7 +62,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
 
     private record Loaded(Key key, AutoService service, ServiceRunner.Read read) implements Command {}
 
-    /** @param taken whether it may run here no longer, or not yet */
+    /** @param taken whether the service is not allowed to run here */
     private record Ended(Key key, AutoService service, ServiceHistory history, boolean taken) implements Command {}
 
     private record Load(Key key, AutoService service) implements Command {}
@@ -73,7 +73,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
      * A service of a group that is served here.
      *
      * @param history empty until it was read
-     * @param tried whether that was tried before
+     * @param tried whether a read was attempted
      * @param trouble why it could not be read
      */
     private record Known(
@@ -99,8 +99,6 @@ public final class Services extends AbstractBehavior<Services.Command> {
     private final Map<Key, CompletableFuture<Answer>> waiting = new HashMap<>();
 
     /**
-     * Of one appliance.
-     *
      * @param peers other appliances that a destination may be on
      * @param isSilent whether a peer does not answer now
      */
@@ -139,7 +137,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
                 .onMessage(Serving.class, this::serving)
                 .onMessage(Load.class, this::load)
                 .onMessage(Loaded.class, this::loaded)
-                .onMessage(Look.class, look -> look())
+                .onMessage(Look.class, look -> startDue())
                 .onMessage(RunNow.class, this::runNow)
                 .onMessage(Ended.class, this::ended)
                 .onMessage(Show.class, this::show)
@@ -160,10 +158,10 @@ public final class Services extends AbstractBehavior<Services.Command> {
                 self.tell(new Load(key, service));
             }
         }
-        return look();
+        return startDue();
     }
 
-    /** Whether it is still that service of a group that is served here. */
+    /** Whether the service is unchanged and its group is still served here. */
     private boolean isKnown(Key key, AutoService service) {
         Known now = known.get(key);
         return now != null && now.service().equals(service);
@@ -188,19 +186,19 @@ public final class Services extends AbstractBehavior<Services.Command> {
         }
         Optional<ServiceHistory> history = c.read().history();
         if (history.isEmpty()) {
-            // at first the operation that lets it run may still be under way
+            // Do not report the first refusal: the operation that enables the service may still be running.
             boolean tried =
                     Optional.ofNullable(known.get(c.key())).map(Known::tried).orElse(false);
             boolean said = c.read().allowed() || tried;
-            return again(c.key(), c.service(), said ? c.read().trouble() : "");
+            return retryLater(c.key(), c.service(), said ? c.read().trouble() : "");
         }
         known.put(c.key(), Known.of(c.service(), history.get().settled(), false));
-        return look();
+        return startDue();
     }
 
-    private Behavior<Command> again(Key key, AutoService service, String trouble) {
+    private Behavior<Command> retryLater(Key key, AutoService service, String trouble) {
         known.put(key, Known.unread(service, true, trouble));
-        timers.startSingleTimer(key, new Load(key, service), AGAIN);
+        timers.startSingleTimer(key, new Load(key, service), RETRY_INTERVAL);
         return this;
     }
 
@@ -223,15 +221,15 @@ public final class Services extends AbstractBehavior<Services.Command> {
         return AutoRules.unseen(service, addresses, isSilent);
     }
 
-    private Behavior<Command> look() {
+    private Behavior<Command> startDue() {
         Instant now = clock.instant();
         Timetable.Turn turn = Timetable.turn(entries(), now);
         turn.start().forEach(key -> start(key, now));
         if (known.isEmpty()) {
             timers.cancel(Look.class);
         } else {
-            Duration until = turn.look().map(at -> Duration.between(now, at)).orElse(AT_LEAST);
-            Duration wait = until.compareTo(AT_LEAST) < 0 ? until.plusMillis(1) : AT_LEAST;
+            Duration until = turn.look().map(at -> Duration.between(now, at)).orElse(MAX_CHECK_INTERVAL);
+            Duration wait = until.compareTo(MAX_CHECK_INTERVAL) < 0 ? until.plusMillis(1) : MAX_CHECK_INTERVAL;
             timers.startSingleTimer(Look.class, new Look(), wait);
         }
         return this;
@@ -286,10 +284,10 @@ public final class Services extends AbstractBehavior<Services.Command> {
             reply.complete(answer(c));
         }
         if (!isKnown(c.key(), c.service())) {
-            return look();
+            return startDue();
         }
         if (c.taken()) {
-            return again(c.key(), c.service(), "");
+            return retryLater(c.key(), c.service(), "");
         }
         known.put(c.key(), Known.of(c.service(), c.history(), false));
         c.history()
@@ -302,7 +300,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
                                 c.key().name(),
                                 c.key().group(),
                                 r.text()));
-        return look();
+        return startDue();
     }
 
     private static Answer answer(Ended c) {

@@ -1,4 +1,7 @@
-/** One GroupMember per group: definition, claims, heartbeats; stands by or holds. One keeper for the mirrors. */
+/**
+ * The actors of the groups: one GroupMember per group for its definition, claims and heartbeats, and the supervisors of
+ * mirrors and auto-services.
+ */
 @NullMarked
 package sfo.agent.group;
 

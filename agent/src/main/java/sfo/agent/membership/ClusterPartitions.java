@@ -8,17 +8,16 @@ import sfo.protocol.peer.Hello;
 /** Decides from the hello replies which cluster an agent joins, and when it leaves its own. Pure functions. */
 final class ClusterPartitions {
     enum Verdict {
-        /** one cluster, or a matter of time */
+        /** Both are in the same cluster, or soon will be. */
         STAY,
-        /** the other one's cluster is the one to be in: restart the actor system and join it */
+        /** Restart the actor system and join the peer's cluster. */
         YIELD
     }
 
     private ClusterPartitions() {}
 
     /**
-     * The peer to join: a member of the oldest formed cluster. A member that sees others as unreachable is as good as
-     * any; of several the one with the lowest name.
+     * The peer to join: the member of the oldest cluster with the lowest name, even if it sees others as unreachable.
      */
     static Optional<Hello> toJoin(List<Hello> peers) {
         return peers.stream()
@@ -27,17 +26,19 @@ final class ClusterPartitions {
                         .thenComparing(Hello::appliance));
     }
 
-    /** Of those that are there and in no cluster yet, the one with the lowest name forms it; the others wait for it. */
+    /**
+     * Whether this agent forms the cluster. The responding appliance with the lowest name does, and the others wait.
+     */
     static boolean formsFirst(String self, List<Hello> peers) {
         return peers.stream().allMatch(peer -> self.compareTo(peer.appliance()) < 0);
     }
 
     /**
-     * Whether this agent, a member of a cluster, has to leave it for the peer's. Two agents that judge each other by
-     * this never both yield. Whether one may yield now (no open saga) is not asked here.
+     * Decides whether this agent must leave its cluster for the peer's. Two agents never both yield. The caller must
+     * wait until no saga is open.
      */
     static Verdict judge(Hello self, Hello peer) {
-        // one that was just downed may still name the cluster that it was in
+        // A peer that was just downed may still report its former cluster.
         if (self.cluster().isEmpty() || peer.cluster().isEmpty() || !peer.lists(peer.uid())) {
             return Verdict.STAY;
         }
@@ -60,7 +61,10 @@ final class ClusterPartitions {
         return leftEachOther(self, peer);
     }
 
-    /** Each was downed by the other's side: the one whose side claimed last stays, then the larger side, then the name. */
+    /**
+     * Breaks the tie when each side has downed the other: the higher claim stays, then the larger side, then the lower
+     * name.
+     */
     private static Verdict leftEachOther(Hello self, Hello peer) {
         int order = self.highestClaim().compareTo(peer.highestClaim());
         if (order == 0) {

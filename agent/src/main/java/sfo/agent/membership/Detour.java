@@ -151,7 +151,7 @@ public final class Detour {
         return true;
     }
 
-    /** All peer messages have the same one. It reads only the classes that the cluster accepts. */
+    /** The serializer of all peer messages. It reads only the classes that the cluster accepts. */
     private Optional<SerializerWithStringManifest> serializer() {
         return system.get().map(now -> (SerializerWithStringManifest)
                 SerializationExtension.get(now).findSerializerFor(new GroupMessage.AskDefinition("", "")));

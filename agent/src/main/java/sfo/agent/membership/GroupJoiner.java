@@ -29,10 +29,10 @@ import sfo.config.load.Settings;
 import sfo.protocol.peer.Hello;
 
 /**
- * Joins the cluster that a peer is in, or forms one if nobody answers in time; so either appliance can start first and
- * alone. A member of a cluster goes on listening: clusters that were formed apart are merged when they meet, and one that
- * was left behind (downed while it was frozen or cut off) comes back. Both by a restart of the actor system, and never
- * while a saga is open here. It downs nobody.
+ * Joins a peer's cluster, or forms one if no peer answers in time, so any appliance can start alone.
+ *
+ * <p>It keeps listening afterwards, to merge clusters that formed separately and to rejoin after being downed. Both
+ * need a restart of the actor system, which waits until no saga is open. It never downs a member.
  */
 public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
     public sealed interface Command {}
@@ -47,7 +47,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         INSTANCE
     }
 
-    /** How a joiner sees, and is seen by, the agent around it. All of it may be called from any thread. */
+    /** The joiner's interface to the agent. All methods are thread-safe. */
     public interface Surroundings {
         Settings settings();
 
@@ -56,22 +56,25 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         /** What this agent answers to a hello now. */
         Hello self();
 
-        /** From now on the hello names this cluster. */
+        /** Sets the cluster that the hello endpoint reports. */
         void inCluster(Hello.Cluster cluster);
 
-        /** From now on the hello names none. */
+        /** Clears the cluster that the hello endpoint reports. */
         void inNoCluster();
 
         /** Ends this actor system and starts another one. */
         void restart(String why);
     }
 
-    /** A peer that is there answers a hello within milliseconds; one that is not costs a start this much. */
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
-    /** How long those with higher names wait for the one that is to form the cluster. */
-    private static final Duration PATIENCE_WITH_THE_FIRST = Duration.ofSeconds(5);
-    /** What gossip (each 3 s) and a hello need to make a new member known; after that one who is not listed was left behind. */
-    private static final Duration PATIENCE_WITH_GOSSIP = Duration.ofSeconds(6);
+    /** The wait for a hello at startup. A running peer answers within milliseconds. */
+    private static final Duration HELLO_WAIT = Duration.ofSeconds(1);
+    /** The wait for a peer with a lower name to form the cluster. */
+    private static final Duration FORMATION_WAIT = Duration.ofSeconds(5);
+    /**
+     * The time for gossip, every 3 s, and a hello to announce a new member. A member still unlisted after that was
+     * downed.
+     */
+    private static final Duration GOSSIP_WAIT = Duration.ofSeconds(6);
 
     private static final Duration LOOKING = Duration.ofMillis(100);
     private static final Duration MEMBER = Duration.ofSeconds(1);
@@ -175,9 +178,9 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
                 .map(peer -> heard.get(peer.appliance()))
                 .allMatch(s -> s != null && (s.refused() || s.hello().isPresent()));
         if (ClusterPartitions.formsFirst(self.appliance(), present)) {
-            return allKnown || waited.compareTo(PATIENCE) >= 0;
+            return allKnown || waited.compareTo(HELLO_WAIT) >= 0;
         }
-        return waited.compareTo(PATIENCE_WITH_THE_FIRST) >= 0;
+        return waited.compareTo(FORMATION_WAIT) >= 0;
     }
 
     private void form() {
@@ -185,7 +188,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
                 new Hello.Cluster(UUID.randomUUID().toString(), Instant.now().truncatedTo(ChronoUnit.MILLIS));
         getContext().getLog().info("no existing cluster found; forming a new cluster");
         joining = null;
-        // first, so that a peer that starts now joins instead of forming its own
+        // Publish the cluster first, so that a peer that starts now joins it instead of forming its own.
         agent.inCluster(formed);
         cluster.manager().tell(Join.create(cluster.selfMember().address()));
     }
@@ -215,13 +218,13 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
                     .map(Hello.Cluster::id)
                     .equals(peer.cluster().map(Hello.Cluster::id))) {
                 restart(self, "the cluster of " + peer.appliance() + " is older than this appliance's cluster");
-            } else if (waited(peer.appliance()).compareTo(PATIENCE_WITH_GOSSIP) >= 0) {
+            } else if (waited(peer.appliance()).compareTo(GOSSIP_WAIT) >= 0) {
                 restart(self, "the cluster of " + peer.appliance() + " no longer includes this appliance");
             }
         }
     }
 
-    /** While all are together, it is told of what changes. */
+    /** Stops polling while the cluster is complete, because cluster events then report every change. */
     private void pace(boolean together) {
         agent.hellos().pace(together ? HelloWatch.Pace.TOGETHER : HelloWatch.Pace.LISTENING);
         if (together) {
@@ -231,7 +234,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         }
     }
 
-    /** One view, as far as this appliance can tell. */
+    /** Whether every peer is a reachable member of this appliance's cluster. */
     private boolean together(Hello self) {
         return cluster.state().getUnreachable().isEmpty()
                 && agent.settings().peers().stream()
@@ -271,7 +274,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         }
     }
 
-    /** What peers said last, if they said something at all. */
+    /** The latest hello of each peer that answered. */
     private List<Hello> hellos() {
         return heard.values().stream()
                 .map(HelloWatch.Sighting::hello)

@@ -30,7 +30,10 @@ import sfo.protocol.peer.Hello;
 /** Asks a peer's hello endpoint. Keeps connections, so that asking each second costs next to nothing. */
 public final class HelloClient implements AutoCloseable {
     private static final Duration ANSWER = Duration.ofSeconds(1);
-    /** Two appliances that are very busy need longer to shake hands; of one that was dead this is how late it may be seen. */
+    /**
+     * The longest timeout. It allows for a TLS handshake between busy hosts, and bounds how late a returning peer is
+     * noticed.
+     */
     private static final Duration LONGEST = Duration.ofSeconds(4);
 
     private static final Duration RESULT = Duration.ofSeconds(15);
@@ -41,7 +44,7 @@ public final class HelloClient implements AutoCloseable {
         return thread;
     });
     private final HttpClient http;
-    /** By appliance: twice as long after each answer that did not come in time, until one comes soon. */
+    /** The timeout for each appliance. It doubles after each timeout, and a prompt answer resets it. */
     private final Map<String, Duration> limits = new ConcurrentHashMap<>();
 
     public HelloClient(SSLContext tls) {
@@ -53,9 +56,8 @@ public final class HelloClient implements AutoCloseable {
     }
 
     /**
-     * Ends within about a second, or four if the last one did not answer in time. Fails with an {@link IOException} (bare,
-     * or inside a {@link CompletionException}) if nothing answers, or what answers is not that appliance: its certificate and
-     * its words have to name it.
+     * Sends a hello, with a timeout of one to four seconds. Fails with an {@link IOException}, possibly inside a
+     * {@link CompletionException}, if there is no answer, or if the certificate or the answer names another appliance.
      */
     public CompletableFuture<Hello> ask(Settings.Peer peer) {
         HttpRequest request = HttpRequest.newBuilder(uri(peer, "/hello"))

@@ -29,8 +29,8 @@ import sfo.protocol.json.Json;
 import sfo.protocol.peer.Hello;
 
 /**
- * Answers {@code GET /hello} to those who show a certificate of our authority, on a port of its own. It lives as long as
- * the JVM, beside the actor systems, so that one that is downed, quarantined or restarting is still heard.
+ * Answers {@code GET /hello} on its own port for clients with a certificate from our CA. It is independent of the actor
+ * system, so an agent still answers while it is downed, quarantined or restarting.
  */
 public final class HelloServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(HelloServer.class);
@@ -54,7 +54,7 @@ public final class HelloServer implements AutoCloseable {
 
     /**
      * @param self called on any of the server's threads, must not block
-     * @throws IOException if the port can't be had
+     * @throws IOException if the port cannot be bound
      */
     public static HelloServer start(String host, int port, SSLContext tls, Supplier<Hello> self) throws IOException {
         HttpsServer server = HttpsServer.create(new InetSocketAddress(host, port), 64);
@@ -68,7 +68,7 @@ public final class HelloServer implements AutoCloseable {
             }
         });
         server.createContext("/hello", exchange -> answer(exchange, self));
-        // with all of that taken a connection gets no answer: peers ask again in a second
+        // When the pool and queue are full, connections are dropped. Peers retry after a second.
         ThreadPoolExecutor workers =
                 new ThreadPoolExecutor(THREADS, THREADS, 30, TimeUnit.SECONDS, new ArrayBlockingQueue<>(64), task -> {
                     Thread thread = new Thread(task, "hello");

@@ -20,16 +20,16 @@ import sfo.agent.rules.readiness.PeerResponse;
 import sfo.config.load.Settings;
 import sfo.protocol.peer.Hello;
 
-/** Says hello to every peer, for as long as the JVM lives, and remembers what came back. */
+/** Polls every peer's hello endpoint for the life of the JVM, and keeps the latest results. */
 public final class HelloWatch implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(HelloWatch.class);
 
-    /** How long it waits between two rounds. */
+    /** The interval between polls. */
     public enum Pace {
-        /** in search of a cluster */
+        /** While searching for a cluster. */
         LOOKING(200),
         LISTENING(1_000),
-        /** every peer is a reachable member of one cluster: its heartbeats say more, and sooner */
+        /** While every peer is a reachable cluster member, whose heartbeats reveal changes sooner. */
         TOGETHER(20_000);
 
         private final long millis;
@@ -40,11 +40,11 @@ public final class HelloWatch implements AutoCloseable {
     }
 
     /**
-     * What came of one hello.
+     * The result of one hello.
      *
      * @param hello empty if there was no answer
-     * @param refused the peer's host is there, and no agent listens
-     * @param silence why there is no answer, for people; "" if there is one
+     * @param refused whether the host refused the connection
+     * @param silence why there is no answer; "" if there is one
      */
     public record Sighting(String appliance, Instant at, Optional<Hello> hello, boolean refused, String silence) {}
 
@@ -68,7 +68,7 @@ public final class HelloWatch implements AutoCloseable {
         });
     }
 
-    /** A round now, and the next ones after it. */
+    /** Polls now, and periodically from then on. */
     public void start() {
         try {
             clock.execute(this::round);
@@ -77,7 +77,7 @@ public final class HelloWatch implements AutoCloseable {
         }
     }
 
-    /** From now on; a quicker one begins at once. */
+    /** Changes the interval. A shorter one takes effect at once. */
     public void pace(Pace wanted) {
         Pace before = pace;
         pace = wanted;
@@ -91,7 +91,7 @@ public final class HelloWatch implements AutoCloseable {
         return Optional.ofNullable(latest.get(appliance));
     }
 
-    /** Every result from now on, until it is removed. Called on threads of the client; must not block. */
+    /** Adds a listener for all future results. It runs on the client's threads and must not block. */
     public void add(Consumer<Sighting> listener) {
         listeners.add(listener);
     }
@@ -100,17 +100,17 @@ public final class HelloWatch implements AutoCloseable {
         listeners.remove(listener);
     }
 
-    /** An appliance's last sign of life on any channel that reports here. */
+    /** An appliance's last response on any channel that reports here. */
     public Optional<PeerResponse> lastSeen(String appliance) {
         return Optional.ofNullable(lastSeen.get(appliance));
     }
 
-    /** Notes a sign of life on another channel than hello. */
+    /** Records a response that arrived on another channel. */
     public void seen(String appliance) {
         lastSeen.put(appliance, new PeerResponse(Instant.now(), System.nanoTime()));
     }
 
-    /** On the clock's one thread. */
+    /** Runs only on the scheduler's thread. */
     private void round() {
         if (next != null) {
             next.cancel(false);

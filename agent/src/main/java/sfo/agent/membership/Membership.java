@@ -34,16 +34,17 @@ import sfo.protocol.peer.Hello;
 public final class Membership extends AbstractBehavior<Membership.Command> {
     public sealed interface Command {}
 
-    /** Every member and every peer of the settings, this appliance first. */
+    /** Requests all members and configured peers, with this appliance first. */
     public record Get(ActorRef<List<Views.MemberView>> replyTo) implements Command {}
 
-    /** The view now, and after every change of a member. */
+    /** Subscribes to the view, which is sent now and after every change. */
     public record Watch(ActorRef<List<Views.MemberView>> watcher) implements Command {}
 
     /**
-     * Takes an appliance out of the cluster when that misses it: part of a failover, and of nothing else. It stays out until
-     * its actor system is restarted, which it does when it hears of it. One that comes back earlier, in a new actor system,
-     * takes its own place at once, which the cluster does not allow while it waits to miss one that was taken out.
+     * Downs an appliance once the cluster finds it unreachable. Only a failover sends this.
+     *
+     * <p>A downed agent rejoins by restarting its actor system. Downing it any earlier would keep a quickly restarted
+     * agent from replacing its old incarnation at once.
      */
     public record DownAppliance(String appliance) implements Command {}
 
@@ -54,8 +55,8 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
 
     private record WatcherGone(ActorRef<List<Views.MemberView>> watcher) implements Command {}
 
-    /** One that is dead is missed within this long. */
-    private static final Duration MISSED = Duration.ofMinutes(1);
+    /** The cluster finds a dead member unreachable within this time. */
+    private static final Duration UNREACHABLE_WITHIN = Duration.ofMinutes(1);
 
     private final Settings settings;
     private final HelloWatch hellos;
@@ -65,13 +66,13 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
     private final Set<String> witnesses = new HashSet<>();
     private final Map<UniqueAddress, Member> members = new LinkedHashMap<>();
     private final Set<UniqueAddress> unreachable = new HashSet<>();
-    /** By member, when that was asked for. */
+    /** When the downing of each member was requested. */
     private final Map<UniqueAddress, Long> toDown = new HashMap<>();
 
     private final Set<ActorRef<List<Views.MemberView>>> watchers = new HashSet<>();
     private @Nullable Address leader;
 
-    /** @param publish told the members, for the hello, on every change */
+    /** @param publish receives the members after every change, for the hello endpoint */
     public static Behavior<Command> create(Settings settings, HelloWatch hellos, Consumer<List<Hello.Member>> publish) {
         return Behaviors.setup(context -> new Membership(context, settings, hellos, publish));
     }
@@ -156,8 +157,8 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
             return;
         }
         Long asked = toDown.remove(member.uniqueAddress());
-        // one that is missed much later had come back meanwhile
-        boolean failedOver = asked != null && System.nanoTime() - asked < MISSED.toNanos();
+        // Ignore an old request: the member must have returned in between.
+        boolean failedOver = asked != null && System.nanoTime() - asked < UNREACHABLE_WITHIN.toNanos();
         // A renumbered appliance never returns at its former address, and that member would keep all others from
         // joining.
         boolean formerAddress = !names.containsKey(member.address().toString());
@@ -233,15 +234,15 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
         return new Views.MemberView(
                 name,
                 address,
-                looksForUs(name, member) ? "joining" : member == null ? "absent" : state(member),
+                isWaitingToJoin(name, member) ? "joining" : member == null ? "absent" : state(member),
                 name.equals(settings.appliance()),
                 member != null && member.address().equals(leader),
                 hellos.lastSeen(name).map(PeerResponse::at),
                 witnesses.contains(name));
     }
 
-    /** It is there, as a new incarnation, and its cluster can't take it in yet, for instance as another one is dead. */
-    private boolean looksForUs(String name, @Nullable Member member) {
+    /** Whether the peer has restarted but cannot join yet, for example because another member is unreachable. */
+    private boolean isWaitingToJoin(String name, @Nullable Member member) {
         return hellos.latest(name)
                 .flatMap(HelloWatch.Sighting::hello)
                 .filter(hello -> hello.cluster().isEmpty())

@@ -18,15 +18,15 @@ public final class PeerMessenger {
     private final List<Settings.Peer> peers;
     private final Supplier<Optional<ActorSystem<Void>>> system;
 
-    /** @param system the one that runs now; empty while it is restarted: what is sent then is lost */
+    /** @param system the current actor system; empty during a restart, when messages are dropped */
     public PeerMessenger(List<Settings.Peer> peers, Supplier<Optional<ActorSystem<Void>>> system) {
         this.peers = peers;
         this.system = system;
     }
 
     /**
-     * @param actorName of an actor below {@code /user/agent}
-     * @throws IllegalArgumentException if {@code appliance} is no peer
+     * @param actorName the name of an actor below {@code /user/agent}
+     * @throws IllegalArgumentException if {@code appliance} is not a peer
      */
     public void tell(String appliance, String actorName, PeerMessage message) {
         Settings.Peer peer = peers.stream()

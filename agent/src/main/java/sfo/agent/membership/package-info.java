@@ -1,4 +1,4 @@
-/** Joining a cluster, merging islands, the membership view, the hello endpoint, and the way to a peer's actors. */
+/** Joins and merges clusters, tracks membership, serves the hello endpoint and sends messages to peers. */
 @NullMarked
 package sfo.agent.membership;
 

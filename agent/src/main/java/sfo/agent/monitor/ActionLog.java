@@ -117,7 +117,7 @@ public final class ActionLog {
                 .toList());
     }
 
-    /** A full disk must not prevent the move that it calls for. */
+    /** A failed write is not fatal: a full disk must not prevent moving a group away from it. */
     private void store(List<Entry> all) {
         entries = all;
         try {

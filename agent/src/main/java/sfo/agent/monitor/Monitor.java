@@ -152,7 +152,7 @@ public final class Monitor implements AlertOperations, AutoCloseable {
             observe(source.get());
             holding = conditions;
         } catch (ExecutionException | TimeoutException | RuntimeException e) {
-            // What was last known stays raised.
+            // Existing alerts stay raised.
             Alert failure = AlertRules.monitoringFailed(
                     settings.appliance(), String.valueOf(Objects.requireNonNullElse(e.getCause(), e)));
             holding = Stream.concat(conditions.stream(), Stream.of(failure)).toList();

@@ -8,7 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 
-/** Delivers messages to one channel in order, on a thread of its own, and retries. The oldest give way to new ones. */
+/**
+ * Delivers messages to one channel in order, on a thread of its own, and retries. A full queue drops its oldest
+ * message.
+ */
 final class Outbox implements AutoCloseable {
     static final int CAPACITY = 100;
     private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);

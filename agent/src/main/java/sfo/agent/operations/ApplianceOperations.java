@@ -13,13 +13,13 @@ public interface ApplianceOperations {
         return survey(appliances, false);
     }
 
-    /** @param storage whether each looks at what its disks have, too */
+    /** @param storage whether each appliance also discovers its storage */
     CompletionStage<List<Views.SurveyView>> survey(List<String> appliances, boolean storage);
 
     /** The names of all appliances that this one knows and that can serve, itself first. */
     List<String> appliances();
 
-    /** Those that it knows and that only vote. */
+    /** The names of the known witness-only appliances. */
     List<String> witnesses();
 
     List<Views.PluginView> plugins();

@@ -16,7 +16,7 @@ import sfo.protocol.model.GroupDefinition;
 /** Creates, reads and restores config backups. */
 public interface BackupOperations {
 
-    /** Makes one now and sends it to every peer; ends when each has it or can't be reached. */
+    /** Creates a backup, and completes when every peer has stored it or is unreachable. */
     CompletionStage<Answer> backupNow();
 
     /** The body is a list of {@link Views.BackupView}. */

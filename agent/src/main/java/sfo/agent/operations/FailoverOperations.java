@@ -17,7 +17,7 @@ public interface FailoverOperations {
     /** The body is a {@link Views.PlanView}. */
     CompletionStage<Answer> plan(String group, boolean undo);
 
-    /** Ends when the saga has ended; it goes on whether or not anyone listens. */
+    /** Completes when the saga ends. The saga continues even if the caller stops waiting. */
     CompletionStage<Answer> failover(Requests.Failover failover, Requests.Operator by, Consumer<Progress> progress);
 
     CompletionStage<Answer> undo(Requests.Undo undo, Requests.Operator by, Consumer<Progress> progress);

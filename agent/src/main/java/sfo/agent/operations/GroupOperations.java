@@ -14,7 +14,7 @@ import sfo.protocol.model.ServerSettings;
 /** Creates, changes and destroys groups. */
 public interface GroupOperations {
 
-    /** Verified with every member, stored on every member, and started on its home, or refused as a whole. */
+    /** Validates and stores the group on every member and starts it on its home, or refuses without changes. */
     CompletionStage<Answer> createGroup(GroupDefinition group, Requests.Operator by, Consumer<Progress> progress);
 
     CompletionStage<Answer> destroyGroup(String group, Requests.Operator by, Consumer<Progress> progress);
@@ -25,20 +25,23 @@ public interface GroupOperations {
     CompletionStage<Answer> changeInterface(
             Requests.InterfaceChange change, Requests.Operator by, Consumer<Progress> progress);
 
-    /** Ends when the former terms hold no more, or again. An Invalid fails the stage. */
+    /**
+     * Changes the quorum settings, and completes when the change is committed or rolled back. Invalid input fails the
+     * stage.
+     */
     CompletionStage<Answer> changeTerms(Requests.TermsChange change, Requests.Operator by, Consumer<Progress> progress);
 
-    /** Ends as {@link #changeTerms}; mirrors go to the new member. */
+    /** Changes the members, and mirrors to the new one. Completes like {@link #changeTerms}. */
     CompletionStage<Answer> changeMembers(
             Requests.MembersChange change, Requests.Operator by, Consumer<Progress> progress);
 
-    /** Whether the kernel's server is to serve the group, or a program. */
+    /** Switches the group between the kernel's server and the user-space one. */
     CompletionStage<Answer> byKernel(String group, KernelServer server, boolean wanted, Requests.Operator by);
 
     /** Restarts the servers whose settings change. */
     CompletionStage<Answer> changeServers(String group, UnaryOperator<ServerSettings> change, Requests.Operator by);
 
-    /** What matches it is looked for no more. */
+    /** Stops discovering storage that matches the pattern. */
     CompletionStage<Answer> forgetPattern(String group, String pattern, Requests.Operator by);
 
     /** Turning it on also ends a stop after a failed attempt or repeated failovers. */

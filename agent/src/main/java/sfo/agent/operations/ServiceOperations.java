@@ -9,14 +9,14 @@ import sfo.protocol.control.Views;
 /** Manages and runs auto-services. */
 public interface ServiceOperations {
 
-    /** The auto-services of all groups; more is known of those that run here. */
+    /** Lists the auto-services of all groups, with their runs if the group is active here. */
     CompletionStage<List<Views.ServiceView>> listServices();
 
     CompletionStage<Answer> createService(Requests.NewService service, Requests.Operator by);
 
     CompletionStage<Answer> service(Requests.ServiceVerb verb, String group, String name, Requests.Operator by);
 
-    /** Runs it once, now; ends with it. */
+    /** Runs the service once, and completes when the run ends. */
     CompletionStage<Answer> runService(String group, String name, Requests.Operator by);
 
     /** Lets the service write to a destination that holds another volume's data. */

@@ -23,7 +23,7 @@ public interface ShareOperations {
 
     CompletionStage<Answer> destroyShare(String group, Share.Protocol protocol, String name, Requests.Operator by);
 
-    /** On the holder, which asks a controller of the domain for a machine account. */
+    /** Obtains a machine account from a domain controller. Runs on the active appliance. */
     CompletionStage<Answer> joinDomain(Requests.Join join, Requests.Operator by);
 
     CompletionStage<Answer> leaveDomain(String group, Requests.Operator by);

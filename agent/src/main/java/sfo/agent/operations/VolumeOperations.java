@@ -16,7 +16,7 @@ public interface VolumeOperations {
     /** Reads the device that a new volume is to keep. The body is an {@code ExistingData} unless it is refused. */
     CompletionStage<Answer> existingData(String group, String volume, String device);
 
-    /** Those of a pattern in one change, with the pattern. */
+    /** Adds the volumes that a pattern matched, and the pattern itself, in one change. */
     CompletionStage<Answer> createVolumes(
             Requests.NewVolumes volumes, Requests.Operator by, Consumer<Progress> progress);
 

@@ -29,10 +29,10 @@ public interface AgentContext {
 
     String bootIdentity();
 
-    /** What the start had to repair, until an operator acknowledges it. */
+    /** The journal repair made at startup, until an operator acknowledges it. */
     Optional<JournalRepair> journalRepair();
 
-    /** Why nothing can be stored on this appliance's disk any more; empty while all is well. */
+    /** Why the data directory is not writable; empty if it is. */
     Optional<String> diskFault();
 
     /** If that disk is full, frees the space that is reserved for a handover. Ends when {@link #diskFault} is current. */
@@ -41,7 +41,7 @@ public interface AgentContext {
     /** What peers answered to hellos, and when anything was last heard of them. */
     HelloWatch hellos();
 
-    /** For a hello at this very moment. */
+    /** The client for sending a hello immediately. */
     HelloClient helloClient();
 
     PeerMessenger peers();
@@ -59,6 +59,6 @@ public interface AgentContext {
     /** Asks {@link #membership}; fails within 2 s if there is no answer, as while the actor system is restarted. */
     CompletionStage<List<Views.MemberView>> members();
 
-    /** Ends the actor system that runs now, and starts another one; nothing happens if that is under way. */
+    /** Restarts the actor system, unless a restart is already in progress. */
     void restart(String why);
 }

@@ -11,12 +11,15 @@ import sfo.protocol.peer.Hello;
  * survive the JVM belongs in the journal.
  */
 public interface Part extends AutoCloseable {
-    /** Once, when the checks have passed and before the first actor system; parts in their order. May block. */
+    /**
+     * Called once, in the order of the parts, after the startup checks and before the first actor system starts. May
+     * block.
+     */
     default void open(AgentContext agent) {}
 
     /**
-     * Once per actor system, with {@link AgentContext#membership} at hand: spawns this part's actors, which so are at
-     * {@code /user/agent/NAME}. If one of them is to end the agent's actor system when it stops, watch it here.
+     * Spawns this part's actors at {@code /user/agent/NAME}. Called for each actor system, once
+     * {@link AgentContext#membership} is available. Watch an actor here if its termination should end the actor system.
      */
     void start(ActorContext<?> context, AgentContext agent);
 
@@ -33,7 +36,7 @@ public interface Part extends AutoCloseable {
         return false;
     }
 
-    /** For the hello. Any thread; must not block. */
+    /** The claims to report in a hello. Any thread; must not block. */
     default List<Hello.GroupClaim> groups() {
         return List.of();
     }

@@ -12,7 +12,7 @@ import java.util.UUID;
 public final class BootIdentity {
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
     private static final Path PID_1 = Path.of("/proc/1/stat");
-    /** Of a host without /proc: every start of the agent counts as a boot, which is the safe side. */
+    /** The fallback without /proc. It errs on the safe side by treating every agent start as a reboot. */
     private static final String OF_THIS_JVM = "jvm-" + UUID.randomUUID();
 
     private static final int START_TIME = 22;
@@ -27,7 +27,9 @@ public final class BootIdentity {
         }
     }
 
-    /** Field 22 of proc(5)'s stat; the second one, in parentheses, may contain blanks and parentheses itself. */
+    /**
+     * Extracts field 22 of stat, see proc(5). Field 2 is in parentheses and may itself contain spaces and parentheses.
+     */
     static String startTime(String stat) {
         String[] fromThird = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         return fromThird[START_TIME - 3];

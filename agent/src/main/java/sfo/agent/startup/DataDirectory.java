@@ -33,28 +33,33 @@ public final class DataDirectory implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(DataDirectory.class);
     private static final String RESERVE = "reserve";
     private static final String FILES = "reserve.files";
-    /** A second reserve, which whatever fills the disk does not get. Only a handover frees it. */
+    /** A second reserve, freed only for a handover, so that whatever fills the disk cannot consume it. */
     private static final String FOR_HANDOVER = "reserve.handover";
 
     private static final int HANDOVER_FILES = 8;
     private static final int RESERVE_BYTES = 4 << 20;
-    /** The journal grows by less between two looks, unless others fill the disk meanwhile: then the next start frees it. */
+    /**
+     * The reserve is released below this much free space, which exceeds the journal's growth between two checks. If
+     * another program fills the disk faster, the next start releases it.
+     */
     private static final long LEAST_ROOM = 2 << 20;
 
-    /** What LevelDB makes when it opens and when it goes on to its next log, twice, and a few to spare. */
+    /** Twice the number of files that LevelDB creates when it opens and rotates its log, plus a margin. */
     private static final int RESERVE_FILES = 16;
 
     private static final int LEAST_FILES = 8;
-    /** With less of it LevelDB, which maps its files into memory, ends the process when it opens or goes on to its next file. */
+    /** The free space that LevelDB needs to open or rotate its memory-mapped files without crashing the process. */
     private static final long JOURNAL_ROOM = 512 << 10;
 
     private static final int JOURNAL_FILES = 4;
-    private static final long LOOK_MILLIS = 1000;
+    private static final long CHECK_INTERVAL_MILLIS = 1000;
     private static final long END_MILLIS = 2000;
-    /** Of so many looks at the disk one writes to it: that wakes it. */
-    private static final int LOOKS_A_WRITE = 5;
+    /** Only one disk check in this many writes, because a write wakes the disk. */
+    private static final int CHECKS_PER_WRITE = 5;
 
-    /** The kernel drops a process's lock as soon as it closes any descriptor of the file: so look here first. */
+    /**
+     * Checked before the lock file is opened, because closing any descriptor of a file drops the process's lock on it.
+     */
     private static final Set<Path> HELD_BY_THIS_JVM = ConcurrentHashMap.newKeySet();
 
     private final Path folder;
@@ -73,11 +78,12 @@ public final class DataDirectory implements AutoCloseable {
         this.folder = folder;
         this.channel = channel;
         this.disk = disk;
-        var unused = watch.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = watch.scheduleWithFixedDelay(
+                this::look, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /**
-     * Makes the folder (for its owner only) if it is missing, and locks it.
+     * Creates the directory with mode 0700 if it is missing, and locks it.
      *
      * @throws StartRefused if it can't be written, or another agent runs there
      */
@@ -86,7 +92,7 @@ public final class DataDirectory implements AutoCloseable {
         try {
             make(folder);
             if (!HELD_BY_THIS_JVM.add(folder.toRealPath())) {
-                throw another(folder, ProcessHandle.current().pid() + " (this process)");
+                throw alreadyRunning(folder, ProcessHandle.current().pid() + " (this process)");
             }
         } catch (IOException e) {
             throw unusable(folder, e);
@@ -94,7 +100,7 @@ public final class DataDirectory implements AutoCloseable {
         return lock(folder, lockFile);
     }
 
-    /** For its owner only; nothing happens if it is there. */
+    /** Creates the directory with mode 0700 if it is missing. */
     static void make(Path folder) throws IOException {
         if (!Files.isDirectory(folder)) {
             Files.createDirectories(
@@ -110,8 +116,8 @@ public final class DataDirectory implements AutoCloseable {
         } catch (IOException e) {
             log.error("cannot check the free space in {}", folder, e);
         }
-        if (looks++ % LOOKS_A_WRITE == 0) {
-            unwritable = written();
+        if (looks++ % CHECKS_PER_WRITE == 0) {
+            unwritable = testWrite();
             reserveAgain();
         }
         Optional<String> now = unwritable.isPresent() ? unwritable : full;
@@ -121,7 +127,7 @@ public final class DataDirectory implements AutoCloseable {
         fault = now;
     }
 
-    /** Only where there is more room than the reserve itself was: else it would be freed again at once. */
+    /** Recreates the reserve once there is ample space, so that it is not released again at once. */
     private void reserveAgain() {
         try {
             boolean room = hasRoom(folder, disk, 2 * RESERVE_BYTES + LEAST_ROOM, 2 * RESERVE_FILES + LEAST_FILES);
@@ -168,8 +174,11 @@ public final class DataDirectory implements AutoCloseable {
                 .completeOnTimeout(null, END_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** A disk that turns read-only says so only to who writes; the journal, mapped into memory, would end the process. */
-    private Optional<String> written() {
+    /**
+     * Tests a write and returns any error. Only a write reveals a read-only disk, and the memory-mapped journal would
+     * crash the process on it.
+     */
+    private Optional<String> testWrite() {
         try {
             writePid(channel);
             return Optional.empty();
@@ -180,7 +189,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Why nothing can be stored there any more; empty if it can, as it was a few seconds ago. */
+    /** Why the directory was not writable at the last check, a few seconds ago; empty if it was. */
     public Optional<String> fault() {
         return fault;
     }
@@ -207,7 +216,7 @@ public final class DataDirectory implements AutoCloseable {
         return disk.getUsableSpace() >= bytes && Native.freeFiles(folder).orElse(files) >= files;
     }
 
-    /** @return whether there was one */
+    /** @return whether a reserve existed */
     private static boolean free(Path folder) throws IOException {
         boolean freed = Files.deleteIfExists(folder.resolve(RESERVE));
         Path files = folder.resolve(FILES);
@@ -230,7 +239,7 @@ public final class DataDirectory implements AutoCloseable {
             if (lock == null) {
                 ByteBuffer owner = ByteBuffer.allocate(32);
                 channel.read(owner, 0);
-                throw another(
+                throw alreadyRunning(
                         folder, new String(owner.array(), 0, owner.position(), StandardCharsets.US_ASCII).strip());
             }
             FileStore disk = Files.getFileStore(folder);
@@ -258,7 +267,7 @@ public final class DataDirectory implements AutoCloseable {
             return;
         }
         if (!hasRoom(folder, disk, RESERVE_BYTES + LEAST_ROOM, RESERVE_FILES + LEAST_FILES)) {
-            // a full disk is just when an agent must start, to finish what is open
+            // The agent must start even on a full disk, to finish open operations.
             free(folder);
             log.error(
                     "not enough space for a reserve of {} MiB and {} files in {}; free disk space",
@@ -273,7 +282,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         try (FileChannel out = FileChannel.open(
                 reserve, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
-            // bytes, not a hole: a hole reserves nothing
+            // Write real data, because a sparse file reserves no space.
             ByteBuffer filled = ByteBuffer.allocate(1 << 16);
             for (int written = 0; written < RESERVE_BYTES; ) {
                 written += out.write(filled.rewind());
@@ -298,7 +307,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static StartRefused another(Path folder, String pid) {
+    private static StartRefused alreadyRunning(Path folder, String pid) {
         return new StartRefused("another agent is running in " + folder + " with pid " + pid
                 + "; stop that agent first, or set sfo.data to another directory");
     }
@@ -310,7 +319,7 @@ public final class DataDirectory implements AutoCloseable {
                 e);
     }
 
-    /** Nothing of this agent looks into the folder any more after that, unless its disk hangs. */
+    /** Stops the disk checks and releases the lock. A check on a hung disk may outlive this call. */
     @Override
     public void close() {
         watch.shutdown();

@@ -16,9 +16,9 @@ public final class NativeLibraries {
     private NativeLibraries() {}
 
     /**
-     * Before the first use of LevelDB.
+     * Unpacks LevelDB's library. Call it before LevelDB is first used.
      *
-     * @throws StartRefused if there is none for this processor, or it can't be loaded from there
+     * @throws StartRefused if there is none for this processor, or it can't be loaded from the data directory
      */
     public static void journal(Path data) {
         Path place = unpack(data, "/META-INF/native/linux64/", "libleveldbjni.so");
@@ -26,7 +26,7 @@ public final class NativeLibraries {
     }
 
     /**
-     * Before the first use of JNA, which comes with the adapters.
+     * Unpacks JNA's library. Call it before the adapters first use JNA.
      *
      * @throws StartRefused as {@link #journal}
      */
@@ -36,7 +36,7 @@ public final class NativeLibraries {
         System.setProperty("jna.nounpack", "true");
     }
 
-    /** @return the folder that holds it now */
+    /** @return the directory that contains the unpacked library */
     private static Path unpack(Path data, String resources, String name) {
         String arch = System.getProperty("os.arch", "");
         if (!arch.equals("amd64") && !arch.equals("x86_64")) {

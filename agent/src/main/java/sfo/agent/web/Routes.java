@@ -38,7 +38,10 @@ public record Routes(
             "svg", "image/svg+xml");
     /** A path segment that cannot be taken for an option or a file of arguments. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][\\w.-]{0,252}");
-    /** By the first segment and the number of further ones, the command that those are appended to. */
+    /**
+     * The command for each route, keyed by the first path segment and the number of further segments, which become its
+     * arguments.
+     */
     private static final Map<String, String> COMMANDS = Map.ofEntries(
             Map.entry("status 0", "status"),
             Map.entry("status 1", "status"),

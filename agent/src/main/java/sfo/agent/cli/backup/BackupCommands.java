@@ -68,7 +68,7 @@ public final class BackupCommands extends CommandGroup {
         }
     }
 
-    /** A backup named by appliance and number. */
+    /** Base class of the commands that select a backup by appliance and number. */
     abstract static class OfOne extends Look {
         @Parameters(index = "0", paramLabel = "APPLIANCE", description = "The appliance that was backed up.")
         String appliance = "";
@@ -139,7 +139,7 @@ public final class BackupCommands extends CommandGroup {
         }
     }
 
-    /** Per JSON pointer, {@code old -> new}; {@code (nothing)} for what is only on one side. */
+    /** Maps each changed JSON pointer to {@code old -> new}. A missing value is shown as {@code (nothing)}. */
     static Map<String, String> changes(JsonNode older, JsonNode newer) {
         Map<String, String> before = new LinkedHashMap<>();
         Map<String, String> after = new LinkedHashMap<>();
@@ -164,7 +164,7 @@ public final class BackupCommands extends CommandGroup {
             node.properties().forEach(field -> leaves(path + "/" + field.getKey(), field.getValue(), leaves));
         } else if (node.isArray()) {
             for (int i = 0; i < node.size(); i++) {
-                // by name where there is one, so that one more share is one change
+                // Key array elements by name if possible, so that inserting a share shows as a single change.
                 String name = node.get(i).path("name").asText(String.valueOf(i));
                 leaves(path + "/" + name, node.get(i), leaves);
             }

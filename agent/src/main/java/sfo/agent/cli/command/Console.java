@@ -6,7 +6,7 @@ import java.util.concurrent.CompletionStage;
 
 /** The user's terminal for one command. Any method may block on a slow reader, so actors must not call them. */
 public interface Console {
-    /** Whether there is somebody to answer a question. */
+    /** Whether the console can prompt the user. */
     boolean canAsk();
 
     /** Whether the command runs in the operator's own process, and not in an agent. */
@@ -22,10 +22,10 @@ public interface Console {
     /** Whether lines can be redrawn. */
     boolean terminal();
 
-    /** Columns. */
+    /** The width in columns. */
     int width();
 
-    /** Where the operator is: relative names of files count from there. */
+    /** The operator's working directory, against which relative file names are resolved. */
     Path folder();
 
     /** Where this agent can read a file that the operator has named. It need not exist. */
@@ -48,13 +48,13 @@ public interface Console {
         return ask(question);
     }
 
-    /** What the operator is told on leaving before the end. */
+    /** Sets the message to show if the operator detaches before the command ends. */
     void onDetach(String text);
 
-    /** Completes when the operator has left. */
+    /** Completes when the operator has disconnected. */
     CompletionStage<Void> gone();
 
-    /** The operator has left, or reads nothing any more: the command's work here is over. */
+    /** Thrown to end a command whose operator has disconnected or stopped reading. */
     final class Gone extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

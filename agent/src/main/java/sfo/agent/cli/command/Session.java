@@ -25,7 +25,7 @@ import sfo.protocol.model.Invalid;
 
 /** The context of one request: the user, the console and the agent's operations, with helpers to wait and prompt. */
 public final class Session {
-    /** The words make no request. The text names the value, what was expected, and the option. */
+    /** Invalid arguments. The message names the value, what was expected, and the option. */
     public static final class Usage extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -34,7 +34,7 @@ public final class Session {
         }
     }
 
-    /** The agent has no operations at this moment. */
+    /** The agent cannot run operations at the moment, because it is starting or restarting. */
     public static final class NotReady extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -43,7 +43,7 @@ public final class Session {
         }
     }
 
-    private static final int NEWS = 4096;
+    private static final int PROGRESS_QUEUE_SIZE = 4096;
 
     public final Console console;
     private final Supplier<Operations> supplier;
@@ -90,7 +90,7 @@ public final class Session {
         return new Requests.Operator(uid, user, reason);
     }
 
-    /** Waits as long as the operator does. */
+    /** Waits until the stage completes or the operator disconnects. */
     public <T> T await(CompletionStage<T> stage) {
         CompletableFuture<T> future = stage.toCompletableFuture();
         try {
@@ -105,13 +105,10 @@ public final class Session {
         }
     }
 
-    /**
-     * Carries out what tells its progress: news are shown on this thread, so that whoever tells them never waits for a
-     * terminal.
-     */
+    /** Runs an operation and shows its progress on this thread, so that a slow terminal never blocks the operation. */
     public Answer follow(Function<Consumer<Progress>, CompletionStage<Answer>> operation, LiveSteps steps) {
-        BlockingQueue<Progress> news = new ArrayBlockingQueue<>(NEWS);
-        // a full queue drops the news, never the outcome
+        BlockingQueue<Progress> news = new ArrayBlockingQueue<>(PROGRESS_QUEUE_SIZE);
+        // A full queue drops progress updates, but never the outcome.
         CompletableFuture<Answer> outcome = operation.apply(news::offer).toCompletableFuture();
         CompletableFuture<Object> end =
                 CompletableFuture.anyOf(outcome, console.gone().toCompletableFuture());
@@ -160,7 +157,9 @@ public final class Session {
         return cause instanceof Invalid invalid ? invalid : new CompletionException(cause);
     }
 
-    /** Asks until {@code read} takes the answer. An empty answer stands for {@code otherwise}, if that is not empty. */
+    /**
+     * Asks until {@code read} accepts the answer. An empty answer stands for {@code otherwise}, if that is not empty.
+     */
     public <T> T ask(String question, String otherwise, Function<String, T> read) {
         String shown = otherwise.isEmpty() ? question + ": " : question + " [" + otherwise + "]: ";
         while (true) {
@@ -177,7 +176,7 @@ public final class Session {
         }
     }
 
-    /** True if the operator says so, or said {@code -y} before. Without somebody to ask, {@code -y} is needed. */
+    /** Asks for confirmation unless {@code -y} was given. Without a terminal, {@code -y} is required. */
     public boolean confirmed(String question, boolean yes) {
         if (yes) {
             return true;
@@ -194,7 +193,7 @@ public final class Session {
         });
     }
 
-    /** The result on one line, for programs. */
+    /** Prints the value as one line of JSON. */
     public void json(Object value) {
         console.out(Json.text(value) + "\n");
     }

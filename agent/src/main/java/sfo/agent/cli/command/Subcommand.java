@@ -43,10 +43,10 @@ public abstract class Subcommand implements Callable<Integer> {
     @Nullable
     public Session session;
 
-    /** Does it, and says how it ended. */
+    /** Runs the command and returns its outcome. */
     protected abstract Answer run();
 
-    /** The answer's body for people; by default there is none beside the text. */
+    /** Renders the answer's body as text. By default, the body is not shown. */
     protected String render(Object body) {
         return "";
     }
@@ -76,7 +76,7 @@ public abstract class Subcommand implements Callable<Integer> {
         return answer.exit().code();
     }
 
-    /** Whether {@code --json} shows the record alone, as those that only look do. */
+    /** Whether {@code --json} prints only the answer's body, as read-only commands do. */
     protected boolean onlyBody() {
         return false;
     }
@@ -101,7 +101,7 @@ public abstract class Subcommand implements Callable<Integer> {
     }
 
     /**
-     * Follows an operation of the agent that goes on without its operator.
+     * Shows the progress of an operation that continues if the operator detaches.
      *
      * @param group empty if it is not known
      */
@@ -129,7 +129,7 @@ public abstract class Subcommand implements Callable<Integer> {
         return session().await(operations().appliance().status()).groups();
     }
 
-    /** The group's name: as given, or the only one that there is, or as answered. */
+    /** Returns the given group name, or prompts for one. */
     protected final String group(@Nullable String given) {
         if (given != null) {
             return sfo.protocol.model.Names.name("group", given);
@@ -162,7 +162,7 @@ public abstract class Subcommand implements Callable<Integer> {
                         oneOf(groups().stream().map(g -> g.definition().name()).toList(), "sfo group create")));
     }
 
-    /** The volume's name: as given, or the only one that the group has, or as answered. */
+    /** Returns the given volume name or the group's only volume, and otherwise prompts. */
     public final String volume(@Nullable String given, GroupDefinition definition) {
         List<String> there = definition.volumes().stream().map(Volume::name).toList();
         if (given != null) {
@@ -198,7 +198,7 @@ public abstract class Subcommand implements Callable<Integer> {
         return "one of " + String.join(", ", names);
     }
 
-    /** @param maker the command that makes the first one */
+    /** @param maker the command to suggest if there are no names */
     protected static String oneOf(List<String> names, String maker) {
         return names.isEmpty() ? "an existing name, but none exists yet; run: " + maker : oneOf(names);
     }

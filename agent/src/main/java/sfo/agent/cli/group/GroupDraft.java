@@ -41,7 +41,7 @@ public record GroupDraft(
         Map<InetAddress, String> taken,
         Terms terms) {
 
-    /** @throws Session.Usage with every rule that is broken, one a line */
+    /** @throws Session.Usage with one line for each problem */
     GroupDefinition checked() {
         List<String> broken = problems();
         if (!broken.isEmpty()) {
@@ -132,7 +132,7 @@ public record GroupDraft(
         }
     }
 
-    /** Whose an address is by what this appliance knows; who else has it is asked on the wire. */
+    /** The known group or appliance that uses the address. Other hosts are found later, by a network probe. */
     private Optional<String> owner(InetAddress address) {
         if (taken.containsKey(address)) {
             return Optional.of("group " + taken.get(address));
@@ -167,7 +167,7 @@ public record GroupDraft(
         }
     }
 
-    /** What is not wrong, but worth knowing before the question. */
+    /** Warnings to show before the confirmation prompt. */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         members.stream()
@@ -195,7 +195,7 @@ public record GroupDraft(
         return List.copyOf(members);
     }
 
-    /** Sorted, each once. */
+    /** Validates the witnesses, and returns them sorted and without duplicates. */
     static List<String> witnesses(List<String> witnesses, List<String> known) {
         for (String witness : witnesses) {
             Names.appliance("witness", witness);
@@ -242,7 +242,7 @@ public record GroupDraft(
         return nic;
     }
 
-    /** {@code eth0} or {@code eth0,spare}. */
+    /** Parses {@code eth0} or {@code eth0,spare}. */
     public static Nic nic(String text) {
         int comma = text.indexOf(',');
         if (comma < 0) {
@@ -255,7 +255,7 @@ public record GroupDraft(
         return new Nic(text.substring(0, comma), Nic.Use.valueOf(use.toUpperCase(Locale.ROOT)));
     }
 
-    /** Each {@code APPLIANCE=DEVICE[,spare]}. */
+    /** Parses arguments of the form {@code APPLIANCE=DEVICE[,spare]}. */
     static Map<String, Nic> nics(List<String> texts) {
         Map<String, Nic> nics = new LinkedHashMap<>();
         for (String text : texts) {
@@ -302,7 +302,7 @@ public record GroupDraft(
         return gateway;
     }
 
-    /** {@code NET/PREFIX=VIA}. */
+    /** Parses {@code NET/PREFIX=VIA}. */
     public static Route route(String text) {
         int equals = text.indexOf('=');
         if (equals < 1) {

@@ -41,7 +41,7 @@ final class GroupWizard {
 
     private final Session session;
     private final boolean canAsk;
-    /** Whether what has a default is asked for too. */
+    /** Whether to prompt even for values that have a default. */
     private final boolean askAll;
 
     GroupWizard(Session session, boolean yes) {
@@ -115,7 +115,7 @@ final class GroupWizard {
         }
     }
 
-    /** Only for somebody who is being led anyway: who typed all of the first interface means one. */
+    /** Offers a second interface only if the first one needed prompts. */
     private boolean wantsSecond(GroupForm form) {
         return (form.nics.isEmpty() || form.addresses.isEmpty())
                 && session.ask("add a second failover interface? (yes or no)", "no", answer -> {
@@ -137,7 +137,7 @@ final class GroupWizard {
         return new Terms(witnesses(form, led), lease);
     }
 
-    /** Asked for only where there is an agent that does nothing else. */
+    /** Prompts for witnesses only if a witness-only appliance exists. */
     private List<String> witnesses(GroupForm form, boolean led) {
         List<String> onlyVote = session.operations().appliance().witnesses();
         List<String> known = new ArrayList<>(session.operations().appliance().appliances());
@@ -151,7 +151,7 @@ final class GroupWizard {
                 text -> text.equals("none") ? List.of() : GroupDraft.witnesses(split(text), known));
     }
 
-    /** {@code off} is an answer, too. */
+    /** Parses a lease, accepting {@code off} for none. */
     static Optional<Lease> leaseOrOff(String text) {
         return lease(text.equalsIgnoreCase("off") ? "none" : text);
     }
@@ -190,7 +190,7 @@ final class GroupWizard {
                         member,
                         session.ask(
                                 "NIC of " + member + " for " + slot.name() + " (DEVICE, or DEVICE,spare)",
-                                likely(member, draft.surveys(), nics),
+                                suggestedNic(member, draft.surveys(), nics),
                                 text -> draft.nic(member, GroupDraft.nic(text))));
             }
         }
@@ -205,8 +205,10 @@ final class GroupWizard {
                 nics);
     }
 
-    /** The device that another member uses too, if it is there; else a free one with carrier; else one with carrier. */
-    private static String likely(String member, List<Views.SurveyView> surveys, Map<String, Nic> chosen) {
+    /**
+     * Suggests a NIC: the one chosen for another member, or else an unused one with carrier, or else any with carrier.
+     */
+    private static String suggestedNic(String member, List<Views.SurveyView> surveys, Map<String, Nic> chosen) {
         List<Views.NicView> there = surveys.stream()
                 .filter(s -> s.appliance().equals(member))
                 .flatMap(s -> s.nics().stream())

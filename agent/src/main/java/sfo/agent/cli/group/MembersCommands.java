@@ -22,7 +22,7 @@ import sfo.protocol.model.Nic;
 public final class MembersCommands {
     private MembersCommands() {}
 
-    /** What is said of a new member. */
+    /** The options that describe a new member. */
     public static final class NewMember {
         @Option(
                 names = "--nic",

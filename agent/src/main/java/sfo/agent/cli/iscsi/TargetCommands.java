@@ -63,7 +63,7 @@ public final class TargetCommands extends CommandGroup {
             clients.forEach(Cidr::client);
         }
 
-        /** @return none unless one of them is given */
+        /** @return empty if neither a user nor a secret is given */
         final Optional<Requests.Chap> chap(@Nullable String user, @Nullable String secret) {
             if (user == null && secret == null) {
                 return Optional.empty();
@@ -78,7 +78,7 @@ public final class TargetCommands extends CommandGroup {
                     IscsiTarget.user(user), session().console.file(secret).toString()));
         }
 
-        /** @param sizes as given, each of one disk on that volume */
+        /** @param sizes the size argument of each new LUN on the volume */
         final List<NewLun> luns(String volume, List<String> sizes) {
             return sizes.stream()
                     .map(size -> new NewLun(volume, Sizes.lun(size)))

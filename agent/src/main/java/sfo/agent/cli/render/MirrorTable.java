@@ -95,7 +95,7 @@ public final class MirrorTable {
                 + state.resync().map(resync -> "\n" + ResyncBar.text(resync)).orElse("");
     }
 
-    /** {@code primary, replicating for 12m}. */
+    /** Formats a state, such as {@code primary, replicating for 12m}. */
     private static String state(MirrorState state, boolean verbose, Instant now) {
         String sync = switch (state.sync()) {
             case REPLICATING -> "replicating";

@@ -206,7 +206,6 @@ public final class Render {
         return Findings.report(reasons, width);
     }
 
-    /** The closing message of a command, with its reasons. */
     static String state(Views.GroupView group) {
         return group.moved() ? "MOVED" : group.state().name();
     }
@@ -254,7 +253,7 @@ public final class Render {
         return dot < 0 ? step.step() : step.step().substring(0, dot);
     }
 
-    /** {@code 850 ms}, {@code 42s}, {@code 4m}, {@code 3h 5m}, {@code 12d}. */
+    /** Formats an age, such as {@code 850 ms}, {@code 42s}, {@code 4m}, {@code 3h 5m}, {@code 12d}. */
     public static String age(Instant since, Instant now) {
         return duration(Duration.between(since, now));
     }

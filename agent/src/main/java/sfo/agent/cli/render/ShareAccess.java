@@ -38,7 +38,7 @@ public final class ShareAccess {
 
     private ShareAccess() {}
 
-    /** Whether clients can write, or by what that depends. */
+    /** Whether clients can write, or what that depends on. */
     public static String rights(Share share) {
         String rights = share.readOnly() ? "read" : "read-write";
         if (share.protocol() == Share.Protocol.NFS) {

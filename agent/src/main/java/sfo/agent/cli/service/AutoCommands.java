@@ -48,7 +48,7 @@ import sfo.protocol.model.ServiceRun;
             AutoCommands.Destroy.class
         })
 final class AutoCommands extends CommandGroup {
-    /** Of which kind. */
+    /** The options that select the kind of service. */
     static final class Kinds {
         @Option(
                 names = "--snap",

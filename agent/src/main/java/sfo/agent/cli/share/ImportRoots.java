@@ -25,7 +25,7 @@ public final class ImportRoots {
     @Nullable
     String volume;
 
-    /** Those that were named, and where the volumes are mounted. */
+    /** The roots given as options, followed by the volumes' mount points. */
     public List<ImportRules.Root> of(Subcommand command, GroupDefinition group) {
         List<ImportRules.Root> places =
                 new ArrayList<>(roots.stream().map(ImportRules.Root::parse).toList());

@@ -12,7 +12,7 @@ final class LikeMessages {
     private static final int SHOWN = 3;
     private static final Pattern PARTICULARS = Pattern.compile("\"[^\"]*\"|\\S*[/0-9]\\S*|\\S+\\.\\S+");
 
-    /** By pattern and then by text, the shares. */
+    /** The names of the shares, grouped by message pattern and then by exact text. */
     private final Map<String, Map<String, List<String>>> series = new LinkedHashMap<>();
 
     void add(String share, String text) {

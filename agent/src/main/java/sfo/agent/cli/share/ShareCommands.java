@@ -50,7 +50,7 @@ final class ShareCommands extends CommandGroup {
         @Option(names = "--nfs", description = "Select the NFS protocol.")
         boolean nfs;
 
-        /** As given; else the only one that the name has; else as answered. */
+        /** Returns the protocol from the options or from the only share of that name, and otherwise prompts. */
         final Share.Protocol protocol(List<Share> named) {
             if (smb && nfs) {
                 throw new Session.Usage("--smb and --nfs cannot be combined; to use both protocols, create two shares");
@@ -178,7 +178,7 @@ final class ShareCommands extends CommandGroup {
             options.putAll(derived);
             Requests.NewShare share =
                     new Requests.NewShare(name, protocol, chosen, path, readOnly, guest, allowed, options);
-            // the rules of a share, applied before anything is sent
+            // Validate the share before sending the request.
             share.as(1);
             return session()
                     .await(operations()
@@ -216,7 +216,7 @@ final class ShareCommands extends CommandGroup {
         }
     }
 
-    /** @param first what stands before the share */
+    /** @param first the content of the first column */
     static void row(Table table, String first, Share share) {
         table.row(
                 first,

@@ -124,7 +124,7 @@ final class ShareImport extends Subcommand {
                 + (view.found() == 1 ? " share" : " shares");
     }
 
-    /** Assumed where the volume is not mounted. */
+    /** Whether the share's directory exists. Assumed to be true if the volume is not mounted here. */
     private boolean exists(Requests.NewShare share) {
         Path mounted = operations().volumes().mountPoint(group, share.volume());
         return !Files.isDirectory(mounted)

@@ -56,7 +56,9 @@ import sfo.protocol.model.Volume;
             "  sfo cdp create g1/scratch --size 10G --mode async --on-link-loss solo"
         })
 final class CdpCreate extends Subcommand {
-    /** With a number as udev writes it into names: one from 256 on looks otherwise. */
+    /**
+     * Matches an iSCSI LUN. Its number stays below 256, because udev formats higher ones differently in device names.
+     */
     private static final Pattern LUN = Pattern.compile(
             "(\\d{1,3}(?:\\.\\d{1,3}){3})(:\\d{1,5})?,((?:iqn|eui|naa)\\.[^,/\\s]+)(?:,(\\d|\\d\\d|1\\d\\d))?");
 
@@ -226,7 +228,7 @@ final class CdpCreate extends Subcommand {
             }
         });
         if (drbd != null) {
-            below(
+            useExisting(
                     group,
                     "--drbd",
                     Volume.DRBD,
@@ -243,10 +245,10 @@ final class CdpCreate extends Subcommand {
             String port = lun.group(2) == null ? ":3260" : lun.group(2);
             String number = lun.group(4) == null ? "0" : lun.group(4);
             String disk = Volume.LUN + lun.group(1) + port + "-iscsi-" + lun.group(3) + "-lun-" + number;
-            below(group, "--iscsi", Volume.SHARED, disk, ".+", "a LUN of an iSCSI target");
+            useExisting(group, "--iscsi", Volume.SHARED, disk, ".+", "a LUN of an iSCSI target");
         }
         if (shared != null) {
-            below(
+            useExisting(
                     group,
                     "--shared",
                     Volume.SHARED,
@@ -326,7 +328,7 @@ final class CdpCreate extends Subcommand {
                 .found();
     }
 
-    /** Of a DRBD resource, as far as it tells. */
+    /** The size of the existing DRBD resource, if it reports one. */
     private Optional<Long> ownSize(GroupDefinition group) {
         return drbd == null
                 ? Optional.empty()
@@ -337,7 +339,7 @@ final class CdpCreate extends Subcommand {
                         .findFirst();
     }
 
-    /** Of what is found and matches, each a volume of its own name. */
+    /** Creates a volume for each discovered resource that matches the pattern, named after that resource. */
     private Answer all(GroupDefinition group) {
         String pattern = drbd != null ? Volume.DRBD + drbd : Volume.SUBVOLUME + btrfs;
         if (!DiscoveryRules.isPattern(pattern)) {
@@ -395,20 +397,21 @@ final class CdpCreate extends Subcommand {
         return CdpFound.text((Views.DiscoveryView) body, session().console.width());
     }
 
-    /** @param type of file system, also the option's name */
+    /** @param type the file system type, which is also the option's name */
     private void bySnapshots(
             GroupDefinition group, String type, String kind, String what, String form, String expected) {
         if (size != null) {
             throw new Invalid(
                     "--size", size, "no --size with --" + type + ", because the volume shares the space of its pool");
         }
-        below(group, "--" + type, kind, what, form, expected);
+        useExisting(group, "--" + type, kind, what, form, expected);
         fs = type;
         mode = "async";
     }
 
-    /** On something that there is already, by the same name on each member. */
-    private void below(GroupDefinition group, String option, String kind, String what, String form, String expected) {
+    /** Uses existing storage, which has the same name on every member, as the backing. */
+    private void useExisting(
+            GroupDefinition group, String option, String kind, String what, String form, String expected) {
         if (!what.matches(form)) {
             throw new Invalid(option, what, expected);
         }

@@ -37,7 +37,7 @@ final class CdpFound extends Look {
         List<GroupDefinition> all =
                 status.groups().stream().map(Views.GroupView::definition).toList();
         String self = status.appliance();
-        // without one: as any group that this appliance could make
+        // Without a group to compare with, use a placeholder whose only member is this appliance.
         GroupDefinition chosen = group != null
                 ? known(group)
                 : all.size() == 1
@@ -51,7 +51,7 @@ final class CdpFound extends Look {
                 view);
     }
 
-    /** What this appliance has, and how it stands to a group. */
+    /** Discovers this appliance's storage, and whether the group includes it or could add it. */
     static DiscoveryView look(Subcommand verb, Views.StatusView status, GroupDefinition group) {
         String self = status.appliance();
         List<SurveyView> surveys = verb.session()
@@ -99,7 +99,7 @@ final class CdpFound extends Look {
                             ? "cannot be added: " + one.against()
                             : one.volume().isEmpty() ? "not added" : one.volume());
         }
-        // each whole, so that it can be copied
+        // The commands are not wrapped, so that they can be copied.
         String take = view.found().stream()
                 .filter(one -> !one.take().isEmpty())
                 .map(one -> "  " + one.take() + "\n")

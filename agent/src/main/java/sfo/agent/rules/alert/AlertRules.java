@@ -255,7 +255,7 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 "sfo cdp show " + name));
     }
 
-    /** A volume that loses writes by design is the administrator's choice, and no news. */
+    /** Data loss that is inherent in the chosen kind of replication raises no alert. */
     private static Optional<Alert> notReady(Observation seen, Views.GroupView group) {
         String name = group.definition().name();
         return Optional.ofNullable(seen.readiness().get(name))

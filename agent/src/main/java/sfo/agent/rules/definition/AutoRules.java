@@ -28,21 +28,21 @@ import sfo.protocol.model.Volume.FileSystem;
 
 /** Validates and changes a group's auto-services, and decides which snapshots and files a run acts on. */
 public final class AutoRules {
-    /** They take snapshots, too. */
+    /** The file systems with data checksums. They also support snapshots. */
     private static final List<FileSystem> OWN_CHECKSUMS = List.of(FileSystem.BTRFS, FileSystem.ZFS);
 
     private AutoRules() {}
 
     // --- definitions
 
-    /** @throws Invalid if it makes no sense in this group */
+    /** @throws Invalid if the service is not valid for this group */
     public static GroupDefinition with(GroupDefinition d, AutoService made) {
         if (d.service(made.name()).isPresent()) {
             throw Invalid.exists(
                     "auto-service", made.name(), "a name that group " + d.name() + " does not already use");
         }
         Volume volume = d.volume(made.volume()).orElseThrow(() -> DefinitionRules.noVolume(d, made.volume()));
-        List<FileSystem> able = able(made, volume);
+        List<FileSystem> able = supportedFileSystems(made, volume);
         if (!able.contains(volume.fileSystem())) {
             throw new Invalid(
                     "volume",
@@ -61,13 +61,13 @@ public final class AutoRules {
         return d.withServices(List.copyOf(services));
     }
 
-    /** Whether its file system knows checksums of its data. */
+    /** Whether the volume's file system checksums its data. */
     public static boolean hasChecksums(Volume volume) {
         return OWN_CHECKSUMS.contains(volume.fileSystem());
     }
 
-    /** File systems that have what it takes; a managed mirror takes snapshots of any. */
-    private static List<FileSystem> able(AutoService service, Volume volume) {
+    /** The file systems that support the service. A managed mirror can take snapshots of any. */
+    private static List<FileSystem> supportedFileSystems(AutoService service, Volume volume) {
         return switch (service.kind()) {
             case SNAP -> volume.hasManagedMirror() ? List.of(FileSystem.values()) : OWN_CHECKSUMS;
             case SCRUB -> List.of(FileSystem.values());
@@ -85,7 +85,7 @@ public final class AutoRules {
         return d.withServices(d.services().stream().filter(s -> !s.equals(gone)).toList());
     }
 
-    /** What was due before {@code now} is not run when it is enabled. The same if it is so already. */
+    /** Enables or disables a service. Runs that were due while it was disabled are skipped. */
     public static GroupDefinition enabled(GroupDefinition d, String name, boolean enabled, Instant now) {
         AutoService was = need(d, name);
         return was.enabled() == enabled
@@ -113,13 +113,13 @@ public final class AutoRules {
         return value.name().toLowerCase(java.util.Locale.ROOT);
     }
 
-    // --- what one does
+    // --- runs
 
     /**
-     * {@code nightly-2026-11-22T030000.000Z}: later than those that are there, though a clock said otherwise when they were
-     * taken. What is kept, and where a sync goes on, is told by that order.
+     * Names a new snapshot, such as {@code nightly-2026-11-22T030000.000Z}. The name sorts after the existing ones even
+     * if the clock was set back, because retention and incremental sync rely on that order.
      *
-     * @param names of all snapshots that are there, whoever made them
+     * @param names all existing snapshots, including those of other services
      */
     public static String snapshot(AutoService service, List<String> names, Instant at) {
         Instant last = names.stream()
@@ -130,9 +130,9 @@ public final class AutoRules {
     }
 
     /**
-     * Those of this service that its retention lets go; without one all but the last.
+     * The service's snapshots that have expired. Without a retention policy, only the newest is kept.
      *
-     * @param names of all snapshots that are there, whoever made them
+     * @param names all existing snapshots, including those of other services
      */
     public static List<String> expired(AutoService service, List<String> names, Instant now) {
         Map<Instant, String> own = new TreeMap<>(Comparator.reverseOrder());
@@ -155,7 +155,7 @@ public final class AutoRules {
         return gone;
     }
 
-    /** Those that this service made, oldest first. */
+    /** The snapshots that this service took, oldest first. */
     public static List<String> own(AutoService service, List<String> names) {
         return names.stream()
                 .filter(name -> service.took(name).isPresent())
@@ -164,11 +164,11 @@ public final class AutoRules {
     }
 
     /**
-     * The last snapshot that is on both sides; empty if nothing was ever sent.
+     * The newest snapshot on both sides; empty if nothing was ever sent.
      *
-     * @param here those of the service on its volume
-     * @param there those of the service at its destination
-     * @throws Invalid if there are some at the destination, and none of them is here
+     * @param here the service's snapshots on its volume
+     * @param there the service's snapshots at its destination
+     * @throws Invalid if the destination has snapshots, but none in common
      */
     public static Optional<String> common(AutoService service, List<String> here, List<String> there) {
         Optional<String> last = here.stream().filter(there::contains).max(Comparator.naturalOrder());
@@ -185,9 +185,9 @@ public final class AutoRules {
     }
 
     /**
-     * Whether a file is to move.
+     * Whether a file is selected for tiering.
      *
-     * @param path from the service's folder
+     * @param path relative to the service's directory
      */
     public static boolean fits(Selection selection, String path, long bytes, Instant modified, Instant now) {
         String what = selection.pattern().contains("/") ? path : path.substring(path.lastIndexOf('/') + 1);
@@ -204,12 +204,12 @@ public final class AutoRules {
         return Pattern.compile(regex, Pattern.DOTALL);
     }
 
-    // --- how one is
+    // --- status
 
     /**
-     * The appliance that its destination is on, if that does not answer.
+     * The appliance that hosts the service's destination, if it is not responding.
      *
-     * @param addresses of the other appliances: names and addresses of each
+     * @param addresses the host names and addresses of each peer
      */
     public static Optional<String> unseen(
             AutoService service, Map<String, List<String>> addresses, Predicate<String> isSilent) {
@@ -224,9 +224,9 @@ public final class AutoRules {
     }
 
     /**
-     * Why it does not run though it may be due.
+     * Why the service is suspended, if it is.
      *
-     * @param unseen as {@link #unseen} tells
+     * @param unseen the result of {@link #unseen}
      */
     public static Optional<Reason> suspended(String group, AutoService service, Optional<String> unseen) {
         String disable = "sfo auto disable " + group + " " + service.name();
@@ -251,7 +251,7 @@ public final class AutoRules {
         return ReasonCode.AUTO_SUSPENDED.warns("auto-service " + service.name() + " is suspended: " + why, mend);
     }
 
-    /** What is known of its runs can't be read. */
+    /** The warning for a service whose history cannot be read. */
     public static Reason unread(String group, AutoService service, String trouble) {
         return ReasonCode.AUTO_NOT_RESUMED.warns(
                 "auto-service " + service.name() + " has not resumed: " + trouble,
@@ -259,7 +259,7 @@ public final class AutoRules {
                         + service.name() + "; then enable the service again");
     }
 
-    /** What is wrong with it now, for {@code sfo status}. */
+    /** The service's current problem, for {@code sfo status}. */
     public static Optional<Reason> wrong(
             String group, AutoService service, ServiceHistory history, Optional<String> unseen) {
         Optional<Reason> suspended = suspended(group, service, unseen);
@@ -290,7 +290,7 @@ public final class AutoRules {
         return new Views.ServiceView(entry.group(), entry.service(), state, entry.due(now), history.runs());
     }
 
-    /** Why {@code name} may not run now, though an operator wants it. */
+    /** Why a manual run must wait: a service is already running on the same volume. */
     public static Optional<String> busy(List<Timetable.Entry> entries, Timetable.Entry wanted) {
         return entries.stream()
                 .filter(e -> e.running()

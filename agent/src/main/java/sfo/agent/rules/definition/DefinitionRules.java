@@ -37,7 +37,7 @@ public final class DefinitionRules {
 
     private DefinitionRules() {}
 
-    /** What speaks against a new group: silent members, missing NICs and tools. */
+    /** The reasons to refuse a new group: silent members, missing NICs and tools. */
     public static List<String> flaws(GroupDefinition group, List<Views.SurveyView> surveys) {
         List<String> flaws = new ArrayList<>();
         for (String member : group.members()) {
@@ -47,15 +47,15 @@ public final class DefinitionRules {
                     .ifPresentOrElse(s -> flaws.addAll(flaws(group, s)), () -> silent(member, surveys, flaws));
         }
         group.witnesses().forEach(witness -> silent(witness, surveys, flaws));
-        surveys.forEach(survey -> strangers(group, survey, flaws));
+        surveys.forEach(survey -> checkKnowsVoters(group, survey, flaws));
         if (!group.witnesses().isEmpty()) {
-            surveys.forEach(survey -> older(survey, flaws));
+            surveys.forEach(survey -> checkVersion(survey, flaws));
         }
         return flaws;
     }
 
-    /** An older agent names no peers; it would count votes by the members alone. */
-    private static void older(Views.SurveyView survey, List<String> flaws) {
+    /** Rejects an agent that reports no peers. It is too old to count the votes of witnesses. */
+    private static void checkVersion(Views.SurveyView survey, List<String> flaws) {
         if (survey.peers().isEmpty()) {
             flaws.add("the agent on " + survey.appliance() + " is too old for these quorum settings; upgrade it first");
         }
@@ -67,8 +67,8 @@ public final class DefinitionRules {
         }
     }
 
-    /** Those who vote talk to one another. */
-    private static void strangers(GroupDefinition group, Views.SurveyView survey, List<String> flaws) {
+    /** Checks that the surveyed appliance has every other voter as a peer. */
+    private static void checkKnowsVoters(GroupDefinition group, Views.SurveyView survey, List<String> flaws) {
         for (String voter : group.voters()) {
             boolean known = survey.peers().isEmpty()
                     || survey.peers().contains(voter)
@@ -122,8 +122,8 @@ public final class DefinitionRules {
     }
 
     /**
-     * Served by the kernel of whoever holds it, or by a program again. Not while anything is served that way: what one
-     * server calls a file, the other does not know, and clients would have to begin anew.
+     * Switches between the kernel's server and the user-space one. Refused while the server has exports or targets,
+     * because the two identify files differently and clients would have to reconnect.
      */
     public static GroupDefinition byKernel(GroupDefinition d, KernelServer server, boolean wanted) {
         List<String> served = server == KernelServer.NFS
@@ -152,7 +152,9 @@ public final class DefinitionRules {
         return changed ? d.withByKernel(List.copyOf(servers)) : d;
     }
 
-    /** A member of that domain; one that is already may join again, for other name servers or a new machine account. */
+    /**
+     * Joins the group to a domain. It may rejoin the same domain, to change name servers or renew the machine account.
+     */
     public static GroupDefinition withDomain(GroupDefinition d, Domain domain) {
         if (d.volumes().isEmpty()) {
             throw new Invalid(
@@ -193,7 +195,7 @@ public final class DefinitionRules {
         return d.withInterfaces(interfaces);
     }
 
-    /** On its way to what is asked for. */
+    /** Starts the transition to the requested quorum settings. */
     public static GroupDefinition withTerms(GroupDefinition d, Requests.TermsChange c) {
         Set<String> witnesses = new TreeSet<>(d.witnesses());
         for (String more : c.more()) {
@@ -219,8 +221,8 @@ public final class DefinitionRules {
     }
 
     /**
-     * What speaks against changed terms: new witnesses that are silent or not known, agents too old to know of terms, tools for
-     * a lease. Who is to vote no more is not asked.
+     * The reasons to refuse new quorum settings: silent or unknown witnesses, agents that are too old, and missing
+     * tools for a lease. Departing voters are not checked.
      */
     public static List<String> flawsOfTerms(
             GroupDefinition before, GroupDefinition after, List<Views.SurveyView> surveys) {
@@ -229,21 +231,21 @@ public final class DefinitionRules {
                 .filter(witness -> !before.hasVoter(witness))
                 .forEach(witness -> silent(witness, surveys, flaws));
         for (Views.SurveyView survey : surveys) {
-            older(survey, flaws);
+            checkVersion(survey, flaws);
             Prerequisites.toVote(after, survey).ifPresent(reason -> flaws.add(withRemedy(reason)));
             if (after.members().contains(survey.appliance()) && after.lease().isPresent()) {
                 Prerequisites.missing(survey, DefinitionRules::isForLease, Reason.Weight.BLOCKS)
                         .ifPresent(reason -> flaws.add(withRemedy(reason)));
             }
-            strangers(after.on(after.terms()), survey, flaws);
+            checkKnowsVoters(after.on(after.terms()), survey, flaws);
         }
         return flaws;
     }
 
     /**
-     * On its way to these members. Whoever replaces another one takes its place, also as the home.
+     * Starts the transition to the requested members. A member that replaces the home becomes the home.
      *
-     * @param holder who serves the group: it cannot be taken out of it
+     * @param holder the active appliance, which cannot be removed
      */
     public static GroupDefinition withMembers(GroupDefinition d, Requests.MembersChange c, String holder) {
         List<String> members = new ArrayList<>(d.members());
@@ -327,7 +329,7 @@ public final class DefinitionRules {
         }
     }
 
-    /** Its NICs and replicas beside those of the others. */
+    /** Adds the new member's NICs and backings. */
     private static GroupDefinition joined(GroupDefinition d, Requests.MembersChange c, String in) {
         String like = c.out().orElse(d.home());
         List<FailoverInterface> interfaces = d.interfaces().stream()
@@ -357,7 +359,7 @@ public final class DefinitionRules {
         return d.withInterfaces(interfaces).withVolumes(volumes);
     }
 
-    /** What speaks against a changed membership: a new member that is silent, not known to the others, or lacks something. */
+    /** The reasons to refuse a new member: it is silent, unknown to the others, or lacks a prerequisite. */
     public static List<String> flawsOfMembers(
             GroupDefinition before, GroupDefinition after, List<Views.SurveyView> surveys) {
         List<String> flaws = new ArrayList<>();
@@ -369,13 +371,13 @@ public final class DefinitionRules {
                         .ifPresentOrElse(s -> flaws.addAll(flaws(after, s)), () -> silent(member, surveys, flaws));
             }
         }
-        surveys.forEach(survey -> older(survey, flaws));
+        surveys.forEach(survey -> checkVersion(survey, flaws));
         surveys.stream()
                 .filter(survey -> before.members().contains(survey.appliance())
                         || !after.members().contains(survey.appliance()))
                 .forEach(survey ->
                         Prerequisites.toVote(after, survey).ifPresent(reason -> flaws.add(withRemedy(reason))));
-        surveys.forEach(survey -> strangers(after.on(after.terms()), survey, flaws));
+        surveys.forEach(survey -> checkKnowsVoters(after.on(after.terms()), survey, flaws));
         return flaws;
     }
 
@@ -488,7 +490,7 @@ public final class DefinitionRules {
     private static int find(List<Share> shares, Share.Protocol protocol, String name) {
         for (int i = 0; i < shares.size(); i++) {
             Share share = shares.get(i);
-            // SMB knows no case
+            // SMB share names are case-insensitive.
             if (share.protocol() == protocol && share.name().equalsIgnoreCase(name)) {
                 return i;
             }
@@ -496,7 +498,7 @@ public final class DefinitionRules {
         return -1;
     }
 
-    /** The new volume as it will be: backing where none is given. */
+    /** Builds the new volume, with a default backing for each member that has none. */
     private static Volume volume(GroupDefinition d, Requests.NewVolume n, int port) {
         if (d.volume(n.name()).isPresent()) {
             throw Invalid.exists("volume", n.name(), "a name that is not already in use in group " + d.name());
@@ -520,9 +522,9 @@ public final class DefinitionRules {
     }
 
     /**
-     * The new volumes as they will be, each beside those before it.
+     * Builds the new volumes, and validates each against the earlier ones.
      *
-     * @param known all groups that are known, this one included: one appliance may have the replicas of several
+     * @param known all known groups, including this one, because their mirror ports must differ
      */
     public static List<Volume> volumes(
             GroupDefinition d, Collection<GroupDefinition> known, List<Requests.NewVolume> asked) {
@@ -545,7 +547,7 @@ public final class DefinitionRules {
                 .orElse(FIRST_PORT);
     }
 
-    /** @param pattern by which they were found, to be remembered */
+    /** @param pattern the discovery pattern to store with the group */
     public static GroupDefinition withVolumes(GroupDefinition d, List<Volume> more, Optional<String> pattern) {
         GroupDefinition changed = d;
         for (Volume volume : more) {
@@ -556,7 +558,7 @@ public final class DefinitionRules {
         return patterns.equals(d.patterns()) ? changed : changed.withPatterns(List.copyOf(patterns));
     }
 
-    /** What travels by it travels on. */
+    /** Removes a pattern. The volumes that it matched stay in the group. */
     public static GroupDefinition withoutPattern(GroupDefinition d, String pattern) {
         if (!d.patterns().contains(pattern)) {
             throw new Invalid(

@@ -28,7 +28,7 @@ import sfo.protocol.model.Volume;
 public final class DiscoveryRules {
     private DiscoveryRules() {}
 
-    /** Whether a pattern has the name, as in a shell: {@code *} and {@code ?} stand for no slash, and after one for no dot. */
+    /** Matches as a shell does: {@code *} and {@code ?} match neither a slash nor a dot that follows one. */
     public static boolean matches(String pattern, String name) {
         StringBuilder regex = new StringBuilder();
         for (int i = 0; i < pattern.length(); i++) {
@@ -48,12 +48,12 @@ public final class DiscoveryRules {
         return name.substring(0, name.indexOf(':') + 1);
     }
 
-    /** Whether each member has the same, by that name; else each has its own. */
+    /** Whether storage of this kind must already exist under the same name on every member. */
     private static boolean isOnAll(String name) {
         return name.startsWith(Volume.DRBD);
     }
 
-    /** {@code GROUP/VOLUME} as which it travels. */
+    /** The {@code GROUP/VOLUME} that uses this storage, if any. */
     private static Optional<String> volume(Collection<GroupDefinition> groups, String name) {
         return groups.stream()
                 .flatMap(group -> group.volumes().stream()
@@ -70,12 +70,12 @@ public final class DiscoveryRules {
     }
 
     /**
-     * All that {@code self} has, and how it stands to a group.
+     * Classifies all storage of {@code self} with respect to a group.
      *
-     * @param groups all that are known
-     * @param group that it might travel with
-     * @param holder who serves that group
-     * @param surveys of its members and of {@code self}, as far as they answered
+     * @param groups all known groups
+     * @param group the group to which the storage might be added
+     * @param holder that group's active appliance
+     * @param surveys the responses of its members and of {@code self}
      */
     public static List<TravelView> travels(
             Collection<GroupDefinition> groups,
@@ -107,7 +107,7 @@ public final class DiscoveryRules {
                 .toList();
     }
 
-    /** What a volume is called that is made of it, where that is a name for one. */
+    /** The volume name for discovered storage. It is not validated. */
     public static String name(String found) {
         return found.substring(Math.max(found.lastIndexOf('/'), found.indexOf(':')) + 1);
     }
@@ -120,7 +120,7 @@ public final class DiscoveryRules {
                 + (what.matches("[\\w@%+=:,./-]+") ? what : quoted(what));
     }
 
-    /** For a shell: who may make a subvolume chooses its name. */
+    /** Quotes text for a shell, because users can choose the names of subvolumes. */
     private static String quoted(String text) {
         return "'" + text.replace("'", "'\\''") + "'";
     }
@@ -185,7 +185,7 @@ public final class DiscoveryRules {
                 .anyMatch(found -> found.name().equals(name));
     }
 
-    /** Members that told what they have, and do not have this. */
+    /** The members whose surveys show that they lack this storage. */
     private static List<String> lacking(GroupDefinition group, String name, List<SurveyView> surveys) {
         return group.members().stream()
                 .filter(member ->
@@ -193,7 +193,7 @@ public final class DiscoveryRules {
                 .toList();
     }
 
-    /** Why it can't be told whether a member has it. */
+    /** Why it is unknown whether the member has this storage. */
     private static Optional<String> unknown(String member, String name, List<SurveyView> surveys) {
         Optional<StorageView> kind = kind(member, name, surveys);
         String trouble = kind.map(StorageView::trouble)
@@ -204,18 +204,18 @@ public final class DiscoveryRules {
     }
 
     /**
-     * What a pattern takes along.
+     * The result of applying a pattern.
      *
-     * @param more all that matches, that both members have, and that does not travel yet
-     * @param skipped each that another member lacks
-     * @param against each that can't travel: then nothing is taken
+     * @param more the matches that every member has and that are in no group yet
+     * @param skipped the matches that another member lacks
+     * @param against the matches that cannot be added; if there are any, nothing is added
      */
     public record Taken(List<TravelView> more, List<Reason> skipped, List<Reason> against) {}
 
     /**
-     * Of what was found, that which matches.
+     * Applies a pattern to the discovered storage.
      *
-     * @throws Invalid if nothing does
+     * @throws Invalid if nothing matches
      */
     public static Taken taken(GroupDefinition group, String pattern, List<TravelView> found) {
         List<TravelView> matching = found.stream()
@@ -263,7 +263,7 @@ public final class DiscoveryRules {
         return ReasonCode.CANNOT_TRAVEL.as(weight, one.found().name() + ": " + why, "");
     }
 
-    /** Nothing is refused for it. */
+    /** The warning for a failed discovery. */
     public static Reason unknown(String group, String why) {
         return ReasonCode.NOT_LOOKED_AT.warns(
                 "cannot check for storage that matches the patterns of group " + group + " but is not in the group: "
@@ -271,12 +271,12 @@ public final class DiscoveryRules {
                 "run: sfo cdp found " + group);
     }
 
-    /** Whether these patterns have to do with a kind of storage. */
+    /** Selects the kinds of storage that these patterns refer to. */
     public static Predicate<String> wanted(Collection<String> patterns) {
         return kind -> patterns.stream().anyMatch(pattern -> pattern.startsWith(kind));
     }
 
-    /** What is known of the storage that these patterns have to do with, where nobody answered. */
+    /** The result of a discovery for these patterns that timed out. */
     public static List<StorageView> unanswered(Collection<String> patterns) {
         return patterns.stream()
                 .map(DiscoveryRules::kind)
@@ -286,12 +286,12 @@ public final class DiscoveryRules {
     }
 
     /**
-     * What the group's patterns match here and what stays behind all the same; and what travels by them and is not there any more.
-     * Nothing is refused for it.
+     * Warns of storage that matches the group's patterns but is not in the group, and of matching volumes that have
+     * disappeared.
      *
-     * @param groups all that are known
-     * @param held whether this appliance serves the group: of what each member has for itself only the holder's travels
-     * @param storage of this appliance
+     * @param groups all known groups
+     * @param held whether this appliance is active; per-member storage is checked only there
+     * @param storage this appliance's storage
      */
     public static List<Reason> findings(
             Collection<GroupDefinition> groups, GroupDefinition group, boolean held, List<StorageView> storage) {

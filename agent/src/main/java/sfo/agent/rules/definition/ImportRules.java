@@ -20,10 +20,10 @@ import sfo.protocol.model.Share;
 /** Decides which shares of another server a group imports, and how, once their files are on the group's volumes. */
 public final class ImportRules {
     /**
-     * What was below a folder of the former server lies on a volume now.
+     * Maps a directory of the former server to a directory on a volume.
      *
-     * @param old without a slash at its end; empty for all that was served
-     * @param folder of the volume; empty for its root
+     * @param old the former directory, without a trailing slash; empty matches every path
+     * @param folder the directory on the volume; empty for its root
      */
     public record Root(String old, String volume, String folder) {
         /** @throws Invalid unless it is {@code /OLD=VOLUME} or {@code /OLD=VOLUME:FOLDER} */
@@ -152,7 +152,7 @@ public final class ImportRules {
         return share;
     }
 
-    /** Of an export: one that its neighbours do not get, and that is the same the next time. */
+    /** Derives a repeatable share name for an export from its own name or its path. */
     private static String name(Import.Found export, String below) {
         String folder = export.path().substring(export.path().lastIndexOf('/') + 1);
         return Stream.of(export.name(), below, folder)

@@ -26,9 +26,9 @@ public final class TargetRules {
     private TargetRules() {}
 
     /**
-     * The new target as it will be.
+     * Builds a new target.
      *
-     * @param serials each time another one, unlike that of any other disk anywhere
+     * @param serials supplies globally unique LUN serial numbers
      * @param known all groups that this appliance knows
      */
     public static IscsiTarget made(
@@ -83,7 +83,7 @@ public final class TargetRules {
         return target;
     }
 
-    /** The target as it will be. LUNs keep their numbers. */
+    /** Builds the changed target. LUNs keep their numbers. */
     public static IscsiTarget changed(GroupDefinition d, Requests.TargetChange c, Supplier<String> serials) {
         IscsiTarget was = need(d, c.name());
         for (int number : c.removed()) {
@@ -153,7 +153,7 @@ public final class TargetRules {
         target.chapUser().ifPresent(user -> freeUser(d, target.name(), user));
     }
 
-    /** A server knows each user once, with one secret. */
+    /** Targets cannot share a CHAP user, because the server stores one secret per user. */
     private static void freeUser(GroupDefinition d, String target, String user) {
         for (IscsiTarget other : d.targets()) {
             if (!other.name().equals(target) && other.chapUser().equals(Optional.of(user))) {
@@ -173,7 +173,7 @@ public final class TargetRules {
         return d.withTargets(List.copyOf(targets));
     }
 
-    /** @param was what {@code now} was made of */
+    /** @param was the target that {@code now} replaces, which must not have changed meanwhile */
     public static GroupDefinition with(GroupDefinition d, IscsiTarget was, IscsiTarget now) {
         if (!d.targets().contains(was)) {
             throw meanwhile(was.name());

@@ -21,10 +21,10 @@ import sfo.protocol.model.Invalid;
 
 /** Decides which auto-services an appliance starts at a given time, and when it must check again. */
 public final class Timetable {
-    /** At once on one appliance, whatever is due. */
+    /** The most services that run concurrently on one appliance. */
     static final int AT_ONCE = 4;
 
-    /** Later than this it was missed: nobody ran it when it was due. */
+    /** A run that is overdue by more than this counts as missed. */
     static final Duration MISSED = Duration.ofMinutes(2);
 
     /** The difference between two clocks that is taken for normal. */
@@ -36,13 +36,13 @@ public final class Timetable {
 
     private Timetable() {}
 
-    /** Of a group that is served here. */
+    /** Identifies a service. */
     public record Key(String group, String name) {}
 
     /**
      * A service of a group that is served here.
      *
-     * @param lastStart of its last run, wherever that was
+     * @param lastStart when it last started, on any appliance
      */
     public record Entry(
             String group, AutoService service, Optional<Instant> lastStart, boolean running, boolean suspended) {
@@ -58,16 +58,16 @@ public final class Timetable {
     }
 
     /**
-     * What to do.
+     * The services to start now.
      *
-     * @param look when something is due that waits for its time alone
+     * @param look when the next service becomes due
      */
     public record Turn(List<Key> start, Optional<Instant> look) {}
 
     /**
-     * The first time after {@code after}. Empty if there is none.
+     * The first scheduled time after {@code after}, if any.
      *
-     * @throws Invalid if the expression is none, or the time zone is not known here
+     * @throws Invalid if the expression is malformed or the time zone is unknown
      */
     public static Optional<Instant> next(String schedule, String zone, Instant after) {
         Cron cron;
@@ -101,8 +101,8 @@ public final class Timetable {
     }
 
     /**
-     * Never two on one volume at once. What was missed runs one after the other, and only while nothing else does: after a
-     * failover, or a pause, all of it may be due.
+     * Selects the services to start, at most one per volume. Missed runs start one at a time and only while nothing
+     * else runs, because all of them may be due after a failover.
      */
     public static Turn turn(List<Entry> entries, Instant now) {
         Set<String> busy = new HashSet<>();
@@ -125,7 +125,7 @@ public final class Timetable {
         return new Turn(List.copyOf(start), look);
     }
 
-    /** What has been due longest comes first. */
+    /** Sorts the services by due time, earliest first. */
     private static List<Entry> inOrder(List<Entry> entries, Instant now) {
         return entries.stream()
                 .filter(e -> e.due(now).isPresent())

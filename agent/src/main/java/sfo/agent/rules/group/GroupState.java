@@ -82,7 +82,9 @@ public record GroupState(
             true,
             false);
 
-    /** Where events are missing before this one, a claim that was acknowledged may be among them. */
+    /**
+     * Applies an event. After a gap in the ordinals this appliance abstains, because a lost event may have been a vote.
+     */
     public GroupState apply(GroupEvent event) {
         Draft next = new Draft(this);
         long first = event instanceof GroupEvent.Compacted e ? e.first() : event.ordinal();
@@ -168,7 +170,7 @@ public record GroupState(
         return Map.copyOf(less);
     }
 
-    /** The next state in the making. */
+    /** A mutable builder of the next state. */
     private static final class Draft {
         private long ordinal;
         private Optional<GroupDefinition> definition;

@@ -74,8 +74,8 @@ public final class GroupViews {
     }
 
     /**
-     * @param host what is wrong with the appliance itself
-     * @param beside what is said of the group, and is no fault of it
+     * @param host the appliance's own problems
+     * @param beside further findings that do not degrade the group
      */
     public static Views.GroupView view(Known k, String self, List<Reason> host, List<Reason> beside) {
         GroupDefinition definition = k.state().definition().orElseThrow();
@@ -109,7 +109,7 @@ public final class GroupViews {
                 definition,
                 state,
                 k.state().claim(),
-                // on its way back it has let go, or is about to
+                // During a handover, the group is released or about to be.
                 holds && k.state().openOperation().isEmpty(),
                 lost(k)
                         ? "for an operator: the journal was repaired and has no record of operation "
@@ -155,7 +155,7 @@ public final class GroupViews {
         return HealthViews.splitBrainCopies(all);
     }
 
-    /** The operation that is open is not in the journal. */
+    /** Whether the open operation's saga is missing from the journal. */
     private static boolean lost(Known k) {
         return k.state().openOperation().isPresent()
                 && k.saga().filter(s -> s.opened().isEmpty()).isPresent();
@@ -201,7 +201,7 @@ public final class GroupViews {
         return reasons.isEmpty() ? GroupState.NORMAL : GroupState.DEGRADED;
     }
 
-    /** Also while its saga is still read from the journal, after a restart. */
+    /** The state during an operation. After a restart, the saga may not have been replayed yet. */
     private static GroupState operation(sfo.agent.rules.group.GroupState state, Optional<SagaState> saga) {
         boolean back = saga.filter(SagaState::back).isPresent();
         if (!back && !state.servingSaga().equals(state.openOperation())) {

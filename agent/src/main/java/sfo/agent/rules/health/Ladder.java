@@ -78,7 +78,7 @@ public final class Ladder {
                 .contains(fault.kind());
     }
 
-    /** Whether a fault of the standby makes it no better a place for the group than an owner with these faults. */
+    /** Whether this fault of the standby makes a handover pointless, given the owner's faults. */
     public static boolean barsHandover(Fault ofStandby, List<Fault> ofOwner) {
         return switch (ofStandby.kind()) {
             case MEDIA, STORAGE -> ofOwner.stream().noneMatch(Fault::isOutage);

@@ -23,13 +23,13 @@ import sfo.protocol.model.UnixAccounts;
  * on every appliance. An account is written as {@code "user bob"} or {@code "group staff"}.
  */
 public final class AccountRules {
-    /** Of a config backup's files, the one with its appliance's accounts, each on a line with its number. */
+    /** The file in a config backup that lists the appliance's accounts and their IDs, one per line. */
     public static final String FILE = "accounts";
 
     private static final String FORCED = "force ";
     private static final Set<String> LISTS =
             Set.of("valid users", "invalid users", "read list", "write list", "admin users");
-    /** As Samba reads lists: names with spaces are quoted. */
+    /** One name in a Samba list, where names with spaces are quoted. */
     private static final Pattern NAME = Pattern.compile("([@+&]*)(?:\"([^\"]+)\"|([^\\s,;\"]+))");
 
     private AccountRules() {}
@@ -51,9 +51,9 @@ public final class AccountRules {
                 while (names.find()) {
                     String name = names.group(2) == null ? names.group(3) : names.group(2);
                     boolean isGroup = !names.group(1).isEmpty() || key.equals("force group");
-                    // numbers of a domain's accounts follow from their SIDs, the same on every appliance
+                    // Domain accounts get their IDs from their SIDs, so they are equal on every appliance.
                     boolean ofDomain = group.domain().isPresent() && name.contains("\\");
-                    if (!ofDomain && !name.contains("%")) { // a macro of Samba's
+                    if (!ofDomain && !name.contains("%")) { // % starts a Samba macro.
                         by.computeIfAbsent((isGroup ? "group " : "user ") + name, account -> new TreeSet<>())
                                 .add(share.name());
                     }
@@ -71,7 +71,7 @@ public final class AccountRules {
                         value.replaceFirst("^\\+", "").replace("\"", "").equals(kindAndName[1]));
     }
 
-    /** For {@link #FILE}. */
+    /** Formats the content of {@link #FILE}. */
     public static String text(Map<String, Long> accounts) {
         return new TreeMap<>(accounts)
                 .entrySet().stream()
@@ -108,7 +108,7 @@ public final class AccountRules {
         return reasons;
     }
 
-    /** Nothing is refused for it: whoever knows the accounts may have died with the other appliance. */
+    /** A failed lookup is only a warning, because the directory service may have failed with the peer. */
     public static Reason unknown(String why) {
         return ReasonCode.ACCOUNTS_UNKNOWN.warns(
                 "cannot check that this appliance has the users and groups that the shares refer to: " + why,
@@ -116,10 +116,10 @@ public final class AccountRules {
     }
 
     /**
-     * What {@code self} lacks to serve these shares to the same people.
+     * Reports the accounts that are missing on {@code self} or have different IDs there.
      *
-     * @param there the text that {@code from} left in its config backup; empty if none is known
-     * @param here this appliance's numbers, of accounts that it has
+     * @param there the {@link #FILE} from the config backup of {@code from}; empty if unknown
+     * @param here the IDs of the local accounts
      */
     public static List<Reason> compare(
             GroupDefinition group, String from, String there, String self, Map<String, Long> here) {

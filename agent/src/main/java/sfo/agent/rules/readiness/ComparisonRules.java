@@ -9,14 +9,14 @@ import sfo.protocol.model.Volume;
 
 /** Compares the two replicas of a mirror by block checksums, while clients may be writing to them. */
 public final class ComparisonRules {
-    /** Different ones after which no more are looked for. */
+    /** The comparison stops after this many differing pieces. */
     public static final int ENOUGH = 20;
 
-    /** Looks in a row at a piece that is not written to, before it is different. */
+    /** How many identical readings in a row confirm that a piece differs. */
     static final int SURE = 3;
-    /** The same where a write is acknowledged before it is on the other side, which may be some seconds behind. */
+    /** The same for an asynchronous mirror, whose replica may lag by seconds. */
     static final int SURE_LATER = 20;
-    /** Looks at a piece that is written to all the time. */
+    /** The most readings of a piece that keeps changing. */
     static final int LAST = 40;
 
     private ComparisonRules() {}
@@ -26,15 +26,15 @@ public final class ComparisonRules {
 
     public enum Verdict {
         EQUAL,
-        /** both sides stayed as they were, and are not the same */
+        /** The checksums are stable and differ. */
         DIFFERENT,
-        /** a write may be on its way */
+        /** A write may be in flight. */
         LOOK_AGAIN,
-        /** it is written to whenever it is looked at */
+        /** The piece keeps changing, so it cannot be compared. */
         RESTLESS
     }
 
-    /** @param looks at one piece, oldest first, with half a second between them */
+    /** @param looks the readings of one piece, oldest first and half a second apart */
     public static Verdict verdict(Volume.Mode mode, List<Look> looks) {
         int sure = mode == Volume.Mode.SYNCHRONOUS ? SURE : SURE_LATER;
         Look last = looks.get(looks.size() - 1);
@@ -49,12 +49,12 @@ public final class ComparisonRules {
         return looks.size() < LAST ? Verdict.LOOK_AGAIN : Verdict.RESTLESS;
     }
 
-    /** Whether the other side has every write, so that both can be compared. */
+    /** Whether the replica has every write, so that both can be compared. */
     public static boolean comparable(MirrorState state) {
         return state.role() == Role.PRIMARY && state.sync() == Sync.REPLICATING;
     }
 
-    /** @param different byte offsets of pieces, in order */
+    /** @param different the byte offsets of the differing pieces, in ascending order */
     public static String damage(String volume, String here, String there, List<Long> different) {
         String at = different.stream().limit(5).map(String::valueOf).collect(Collectors.joining(", "));
         return "volume " + volume + " differs between " + here + " and " + there + ": "

@@ -16,7 +16,7 @@ public final class FenceRules {
 
     private FenceRules() {}
 
-    /** Whether it is about the death of an appliance: what a written word of the operator can set aside, and nothing else. */
+    /** Whether the reason concerns the peer's liveness. Only an operator's override can dismiss such a reason. */
     static boolean isOfDeath(Reason reason) {
         return DOUBTS.test(reason) || LIFE.test(reason);
     }
@@ -40,14 +40,14 @@ public final class FenceRules {
                 .toList();
     }
 
-    /** @param off whether the device said so when it was asked */
+    /** @param off whether the device reported the power as off */
     public static EvidenceView evidence(String agent, boolean off, String detail) {
         return (off ? Finding.OFF : Finding.PROVES_NOTHING).on("fence device, " + agent, detail);
     }
 
     /**
-     * Reasons against a failover that do not stand in the way of switching the appliance off: doubts whether it is dead, which
-     * that ends. Signs of life stand in the way, unless the operator wants it switched off all the same.
+     * The reasons that block fencing. Doubt about the peer's death does not, because fencing resolves it. A response
+     * from the peer does, unless the operator passed {@code --fence}.
      */
     public static List<Reason> against(List<Reason> reasons, boolean living, String group) {
         return reasons.stream()
@@ -59,7 +59,7 @@ public final class FenceRules {
                 .toList();
     }
 
-    /** The same, of an appliance that is said to be off. */
+    /** Points out the contradiction if the peer still responds after its fence device reported it as off. */
     public static List<Reason> afterwards(List<Reason> reasons, String agent) {
         return reasons.stream()
                 .map(r -> LIFE.test(r)
@@ -73,10 +73,10 @@ public final class FenceRules {
     }
 
     /**
-     * What stands in the way of switching an appliance off, as far as asking tells.
+     * Why the fence device cannot be relied on, judging by its status.
      *
-     * @param off what the device says; empty if it says nothing, with {@code detail} why
-     * @param lives whether the appliance was heard just now
+     * @param off the reported power state; empty if the query failed, as {@code detail} explains
+     * @param lives whether the appliance has just responded
      */
     public static Optional<Reason> readiness(
             String appliance, String agent, Optional<Boolean> off, String detail, boolean lives) {

@@ -13,11 +13,11 @@ import sfo.protocol.control.Views.EvidenceView;
  * working channel. A single response outweighs both.
  */
 public final class LivenessRules {
-    /** Longer than the tries of an agent and its mirrors to reach this appliance are apart. */
+    /** Longer than the interval at which a peer's agent and mirrors try to reconnect. */
     private static final Duration RECENT = Duration.ofSeconds(5);
 
-    /** Longer than the words of one that lives are apart, on a busy machine too. */
-    private static final Duration APART = Duration.ofSeconds(3);
+    /** Longer than the interval between a running peer's messages, even on a busy host. */
+    private static final Duration MAX_MESSAGE_GAP = Duration.ofSeconds(3);
 
     /** Less than an appliance needs to boot. */
     private static final Duration PROBE_REUSE = Duration.ofMillis(1_500);
@@ -37,7 +37,6 @@ public final class LivenessRules {
 
     /** What one channel showed. */
     public enum Heard {
-        /** something answered */
         ANSWER,
         NOTHING
     }
@@ -45,30 +44,30 @@ public final class LivenessRules {
     /**
      * One probe of one channel.
      *
-     * @param channel for people: {@code hello 10.77.0.11:7801}
-     * @param device the NIC that it went through; empty if none leads there, or if it is no probe of a wire
+     * @param channel a description, such as {@code hello 10.77.0.11:7801}
+     * @param device the NIC that it went through; empty if there is no route, or the probe uses no NIC
      * @param carrier whether that NIC has carrier
      */
     public record Probe(String channel, Optional<String> device, boolean carrier, Heard heard, String detail) {}
 
     /**
-     * Whether an appliance of which no word comes, and which answers nothing, lives: it sends something of its own some time
-     * after its last word. One that died had said something shortly before, and is heard no more.
+     * Whether an appliance that answers nothing is still transmitting, as in a one-way partition. A dead appliance's
+     * traffic ends at about the time of its last message.
      *
-     * @param sent how long ago that was, if it was heard at all
-     * @param word how long ago its last word came; empty if none ever did
+     * @param sent the age of its last observed traffic, if any
+     * @param word the age of its last message to this agent, if any
      */
     public static boolean speaksOn(Optional<Duration> sent, Optional<Duration> word) {
         return sent.filter(s -> s.compareTo(RECENT) < 0)
-                .filter(s -> word.isEmpty() || word.get().minus(s).compareTo(APART) > 0)
+                .filter(s -> word.isEmpty() || word.get().minus(s).compareTo(MAX_MESSAGE_GAP) > 0)
                 .isPresent();
     }
 
     /**
-     * Whether others heard an appliance on when no word of it came here any more.
+     * Whether other members heard an appliance after this one last did.
      *
-     * @param told when it lived by what they tell
-     * @param word its last word here
+     * @param told its last response that they relayed
+     * @param word its last direct response
      */
     public static boolean isHeardElsewhere(Optional<PeerResponse> told, Optional<PeerResponse> word) {
         return told.filter(sign -> word.filter(w -> !sign.isAfter(w.nanos())).isEmpty())
@@ -76,7 +75,8 @@ public final class LivenessRules {
     }
 
     /**
-     * That evidence, and what other members tell. Of one that is known to be off they may tell what they heard before.
+     * Adds the evidence that other members relayed. That is ignored once the appliance is known to be off, because it
+     * may be older.
      *
      * @param now by the monotonic clock
      */
@@ -96,10 +96,11 @@ public final class LivenessRules {
     }
 
     /**
-     * One sign of life refuses. Silence counts only on a NIC that has carrier and on which a witness has just answered.
+     * Builds the report. Any response means that the appliance is alive. Silence counts only on a NIC that has carrier
+     * and on which a ping target has just answered.
      *
-     * @param others evidence that is no probe of a wire
-     * @param witnesses probes of hosts that always answer, by which a NIC proves that it works
+     * @param others the evidence from sources other than network probes
+     * @param witnesses the probes of the ping targets
      */
     public static DossierView judge(
             String appliance, List<EvidenceView> others, List<Probe> probes, List<Probe> witnesses) {
@@ -123,7 +124,7 @@ public final class LivenessRules {
                 appliance, (alive ? Verdict.ALIVE : dead ? Verdict.DEAD : Verdict.UNKNOWN).name(), evidence);
     }
 
-    /** Why the silence of a channel proves nothing; empty if it does. */
+    /** Why the silence of a channel proves nothing; empty if it counts as evidence. */
     private static Optional<String> flaw(Probe probe, List<Probe> witnesses) {
         if (probe.device().isEmpty()) {
             return Optional.of("no NIC of this appliance has a route to that address");

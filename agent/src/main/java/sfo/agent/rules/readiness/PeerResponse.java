@@ -21,7 +21,7 @@ public record PeerResponse(Instant at, long nanos) {
         return nanos - moment > 0;
     }
 
-    /** @param now by the same clock */
+    /** @param now the current time on the monotonic clock */
     public Duration age(long now) {
         return Duration.ofNanos(now - nanos);
     }

@@ -27,16 +27,16 @@ public final class ReadinessRules {
     private ReadinessRules() {}
 
     /**
-     * What is known when a failover is asked for.
+     * The facts on which a failover is assessed.
      *
-     * @param mirrors this appliance's side of each volume
-     * @param said what the failed appliance said of its side when it served last
-     * @param lastSign the failed appliance's last sign of life on any channel, as seen from here
-     * @param death when it was dead as far as every channel tells: the first time after its last sign that this is known
-     * @param backup what is wrong with the newest backup of the failed appliance; empty if it is good
+     * @param mirrors the local replica of each volume
+     * @param said the mirror states that the failed appliance last reported while serving
+     * @param lastSign the failed appliance's last response on any channel
+     * @param death when it was first found to be down after that response
+     * @param backup the problem with its newest config backup; empty if that is valid
      * @param devices this appliance's NICs
-     * @param lacks what adapters of this group lack here
-     * @param startedAtBoot lines of this host's own settings that start the same things
+     * @param lacks the group's missing prerequisites on this appliance
+     * @param startedAtBoot the lines of the host's configuration that start the same resources
      */
     public record Input(
             GroupDefinition group,
@@ -64,7 +64,7 @@ public final class ReadinessRules {
                 ReplicaRules.inherentLoss(in.group().name(), volume).ifPresent(reasons::add);
             }
         }
-        apart(in, reasons).ifPresent(reasons::add);
+        inconsistentReplicas(in, reasons).ifPresent(reasons::add);
         reasons.addAll(missingNics(in.group(), in.self(), in.devices()));
         Prerequisites.reason(in.self(), in.lacks(), Weight.BLOCKS).ifPresent(reasons::add);
         for (String line : in.startedAtBoot()) {
@@ -91,12 +91,12 @@ public final class ReadinessRules {
         return reasons;
     }
 
-    /** Something that the group needs is another's on this host, and stays so. */
+    /** The refusal for a resource that the group needs but that something else on this host uses. */
     public static Reason taken(String what, String mend) {
         return ReasonCode.TAKEN_HERE.blocks(what, mend);
     }
 
-    /** Failover addresses that this host has itself, outside of any group host. */
+    /** Reports failover addresses that are configured on the host itself, outside the groups' namespaces. */
     public static List<Reason> addressesTaken(GroupDefinition group, List<NicView> nics) {
         List<Reason> reasons = new ArrayList<>();
         for (NicView nic : nics) {
@@ -121,14 +121,14 @@ public final class ReadinessRules {
                     ReasonCode.MIRROR_MISSING.blocks("this appliance has no record of volume " + volume.name(), check));
         }
         if (!volume.kind().hasReplica() && state.sync() != Sync.FAILED && !ReplicaRules.isMissing(state)) {
-            return List.of(); // one disk, which is never behind
+            return List.of(); // A shared disk is never out of date.
         }
         boolean ofAnother =
                 !List.of(in.from(), in.self()).contains(state.claim().appliance());
         if (!in.group().replicas().isEmpty()
                 && ofAnother
                 && List.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN).contains(state.sync())) {
-            return List.of(wentOn(in, volume, state)); // The replica predates the active appliance.
+            return List.of(behindPrimary(in, volume, state)); // The replica predates the active appliance.
         }
         if (state.sync() == Sync.INCONSISTENT && state.otherCopies().older()) {
             return List.of(ReasonCode.MIRROR_BEHIND.lossy(
@@ -139,10 +139,10 @@ public final class ReadinessRules {
         }
         boolean bySnapshots = volume.bySnapshots();
         return switch (state.sync()) {
-            case REPLICATING -> bySnapshots ? olderThanLost(in, volume, state) : unnoticed(in, volume);
-            case LOST -> bySnapshots ? olderThanLost(in, volume, state) : lost(in, volume, state, check);
+            case REPLICATING -> bySnapshots ? snapshotLoss(in, volume, state) : unnoticed(in, volume);
+            case LOST -> bySnapshots ? snapshotLoss(in, volume, state) : lost(in, volume, state, check);
             case CLEAN -> lost(in, volume, state, check);
-            case SOLO, BLOCKED, OUTDATED -> List.of(wentOn(in, volume, state));
+            case SOLO, BLOCKED, OUTDATED -> List.of(behindPrimary(in, volume, state));
             default ->
                 List.of(ReasonCode.MIRROR_UNFIT.blocks(
                         "the local replica of volume " + volume.name() + " is not usable: it has been " + state.sync()
@@ -155,10 +155,10 @@ public final class ReadinessRules {
     }
 
     /**
-     * Replicas of which one is behind, and another has what was written after that: of a database with its log on one and its
-     * tables on the other, nothing may be left that it can use. Those by snapshots are each of their own time anyway.
+     * Reports replicas that stopped at different times, which can corrupt a database with its log on one volume and its
+     * tables on another. Snapshot replicas are excluded, because their times always differ.
      */
-    private static Optional<Reason> apart(Input in, List<Reason> found) {
+    private static Optional<Reason> inconsistentReplicas(Input in, List<Reason> found) {
         Map<String, Instant> ends = new TreeMap<>();
         for (Volume volume : in.group().volumes()) {
             MirrorState state = in.mirrors().get(volume.name());
@@ -184,7 +184,7 @@ public final class ReadinessRules {
                         + in.group().name() + " --accept-loss; then check the data that spans volumes"));
     }
 
-    /** Until when it has what its primary had; empty if it is not whole. */
+    /** The time up to which the replica has its primary's writes; empty if it is incomplete. */
     private static Optional<Instant> end(Input in, MirrorState state) {
         return switch (state.sync()) {
             case REPLICATING -> in.lastSign();
@@ -195,8 +195,8 @@ public final class ReadinessRules {
         };
     }
 
-    /** Between two snapshots a primary acknowledges what no other side has: however it died, that is lost. */
-    private static List<Reason> olderThanLost(Input in, Volume volume, MirrorState state) {
+    /** Reports that the writes since the last replicated snapshot are lost. */
+    private static List<Reason> snapshotLoss(Input in, Volume volume, MirrorState state) {
         return List.of((state.sync() == Sync.REPLICATING ? ReasonCode.BY_SNAPSHOTS : ReasonCode.MIRROR_BEHIND)
                 .lossy(
                         "the local replica of volume " + volume.name() + " is the snapshot taken at " + since(state)
@@ -207,8 +207,8 @@ public final class ReadinessRules {
                                 + in.from() + " when it returns"));
     }
 
-    /** @param alone one of its sides, with the time since when */
-    private static Reason wentOn(Input in, Volume volume, MirrorState alone) {
+    /** @param alone the mirror state that shows when the primary became standalone */
+    private static Reason behindPrimary(Input in, Volume volume, MirrorState alone) {
         return ReasonCode.MIRROR_BEHIND.lossy(
                 "the local replica of volume " + volume.name() + " is out of date: "
                         + (alone.sync() == Sync.OUTDATED && !alone.detail().isEmpty()
@@ -218,11 +218,14 @@ public final class ReadinessRules {
                         + in.group().name() + " --accept-loss");
     }
 
-    /** A replica may take up to DRBD's ping-int to notice that its link is broken, and its primary may have told so before. */
+    /**
+     * Reports a primary that announced that it is standalone before the replica noticed, which can take DRBD's
+     * ping-int.
+     */
     private static List<Reason> unnoticed(Input in, Volume volume) {
         return in.said().stream()
                 .filter(said -> said.volume().equals(volume.name()) && said.sync() == Sync.SOLO)
-                .map(said -> wentOn(in, volume, said))
+                .map(said -> behindPrimary(in, volume, said))
                 .toList();
     }
 
@@ -258,9 +261,10 @@ public final class ReadinessRules {
     }
 
     /**
-     * The reasons in a dossier that does not prove death, or not as surely as a disk needs it that both appliances reach.
+     * The reasons why the liveness report does not permit a failover. A shared disk without a reservation also requires
+     * that the peer is powered off.
      *
-     * @param unguarded by volume on such a disk, why that takes writes of others while it is served here; none that does not
+     * @param unguarded by volume, why its shared disk cannot block the peer's writes
      */
     public static List<Reason> dossier(GroupDefinition group, DossierView dossier, Map<String, String> unguarded) {
         List<Reason> reasons = new ArrayList<>();

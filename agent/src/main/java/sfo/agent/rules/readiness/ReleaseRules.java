@@ -11,7 +11,7 @@ import sfo.protocol.model.ReasonCode;
 public final class ReleaseRules {
     private static final Predicate<Reason> FORCEABLE =
             ReasonCode.anyOf(ReasonCode.MOUNT_BUSY, ReasonCode.WOULD_GO_OFFLINE);
-    /** A group that is failing has nothing to lose to these. */
+    /** Findings that do not block the handover of a group that is already failing. */
     private static final Predicate<Reason> PRECAUTIONS =
             FORCEABLE.or(ReasonCode.anyOf(ReasonCode.GATEWAY_SILENT, ReasonCode.LOOK_FAILED));
 

@@ -21,7 +21,7 @@ import sfo.protocol.plan.Step;
 
 /** Decides whether a group can return to its home now, and which reasons an operator can override. */
 public final class UndoRules {
-    /** How long an undo waits while nothing is copied, and home's side of its mirrors stays what it is. */
+    /** How long an undo waits while no resync runs and the home's replicas do not change state. */
     public static final Duration MIRROR_BEGINS = Duration.ofSeconds(20);
 
     private UndoRules() {}
@@ -85,7 +85,7 @@ public final class UndoRules {
                         home + " is still joining the cluster", "try again in a few seconds"));
     }
 
-    /** What is still to be mirrored back, for people; empty if both sides have everything. */
+    /** Describes a volume that is not yet in sync; empty if all are. */
     public static Optional<String> notYetMirrored(List<MirrorState> mine, Optional<Beat> other) {
         for (MirrorState state : mine) {
             boolean there = other.stream()
@@ -101,7 +101,7 @@ public final class UndoRules {
         return Optional.empty();
     }
 
-    /** Whether something is being mirrored back at this moment: an undo waits for that as long as it takes. */
+    /** Whether a resync is running. An undo waits for it without a time limit. */
     public static boolean isCopied(List<MirrorState> mine) {
         return mine.stream().anyMatch(s -> s.sync() == Sync.SYNCING);
     }
@@ -116,7 +116,7 @@ public final class UndoRules {
                 .toList();
     }
 
-    /** What a holder can tell of the others' readiness. */
+    /** The standbys' readiness, as far as the active appliance can tell. */
     public static List<Reason> holderReadiness(
             GroupDefinition group, String self, List<MirrorState> mirrors, List<String> heard, List<String> broken) {
         List<Reason> reasons = new ArrayList<>();

@@ -22,38 +22,38 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 
 /**
- * What this appliance's disks have that a pattern of a group matches, and that stays behind. Looked at when a failover, or
- * whatever else was asked for, is done, so that only its answer waits for it; and for the status, the first time and then once a minute.
+ * Finds local storage that matches a group's patterns but is not in the group. The scan runs after an operation, so
+ * that it delays only the answer. For the status, results are cached for a minute.
  */
 public final class Discovery {
     private static final Duration LIMIT = Groups.STORAGE_SCAN;
     private static final Duration FRESH = Duration.ofMinutes(1);
 
-    private record Look(long began, List<GroupDefinition> held, CompletionStage<List<StorageView>> storage) {}
+    private record Scan(long began, List<GroupDefinition> held, CompletionStage<List<StorageView>> storage) {}
 
     private final StepRunner runner;
     private final GroupAccess access;
-    private Look last = new Look(0, List.of(), CompletableFuture.completedFuture(List.of()));
+    private Scan last = new Scan(0, List.of(), CompletableFuture.completedFuture(List.of()));
 
     public Discovery(StepRunner runner, GroupAccess access) {
         this.runner = runner;
         this.access = access;
     }
 
-    private CompletionStage<List<StorageView>> look(Set<String> patterns) {
+    private CompletionStage<List<StorageView>> scan(Set<String> patterns) {
         return patterns.isEmpty()
                 ? CompletableFuture.completedFuture(List.of())
                 : runner.blocking(() -> runner.host().storage(DiscoveryRules.wanted(patterns), Call.within(LIMIT)))
                         .toCompletableFuture()
-                        // a status is told also while every thread waits for a dead disk
+                        // The status must be available even if every thread is blocked on a dead disk.
                         .completeOnTimeout(
                                 DiscoveryRules.unanswered(patterns), 2 * LIMIT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** What is wrong, by the name of each group that is served here. */
+    /** The findings for each group that is served here, by group name. */
     public CompletionStage<Map<String, List<Reason>>> served(List<GroupViews.Known> known) {
         List<GroupDefinition> held = definitions(known, k -> k.standing() == Standing.HOLDS);
-        return lately(held)
+        return cachedScan(held)
                 .thenApply(storage -> held.stream()
                         .collect(Collectors.toMap(
                                 GroupDefinition::name,
@@ -61,14 +61,14 @@ public final class Discovery {
                                         DiscoveryRules.findings(definitions(known, k -> true), group, true, storage))));
     }
 
-    private synchronized CompletionStage<List<StorageView>> lately(List<GroupDefinition> held) {
+    private synchronized CompletionStage<List<StorageView>> cachedScan(List<GroupDefinition> held) {
         if (!held.equals(last.held()) || System.nanoTime() - last.began() > FRESH.toNanos()) {
-            last = new Look(System.nanoTime(), held, look(patterns(held)));
+            last = new Scan(System.nanoTime(), held, scan(patterns(held)));
         }
         return last.storage();
     }
 
-    /** The answer to what was asked of a group, with what was found beside it. */
+    /** Adds the group's discovery findings to an answer. */
     public CompletionStage<Answer> beside(String group, CompletionStage<Answer> asked) {
         return asked.thenCompose(answer -> access.snapshots()
                 .thenCompose(known -> findings(known, group))
@@ -82,7 +82,7 @@ public final class Discovery {
                 k -> k.state().definition().stream().anyMatch(d -> d.name().equals(name));
         List<GroupDefinition> group = definitions(known, asked);
         boolean held = known.stream().anyMatch(asked.and(k -> k.standing() == Standing.HOLDS));
-        return look(patterns(group))
+        return scan(patterns(group))
                 .thenApply(storage -> group.stream()
                         .flatMap(one ->
                                 DiscoveryRules.findings(definitions(known, k -> true), one, held, storage).stream())
@@ -93,7 +93,7 @@ public final class Discovery {
         return groups.stream().flatMap(group -> group.patterns().stream()).collect(Collectors.toSet());
     }
 
-    /** Of groups that are not destroyed. */
+    /** The definitions of the selected groups, excluding destroyed ones. */
     public static List<GroupDefinition> definitions(List<GroupViews.Known> known, Predicate<GroupViews.Known> which) {
         return known.stream()
                 .filter(which.and(k -> !k.state().destroyed()))

@@ -56,7 +56,7 @@ public final class GroupAccess {
                 .toList();
     }
 
-    /** Nothing is begun that could not be stored. */
+    /** The refusal to give while the journal's disk is not writable. */
     Optional<Answer> unstorable() {
         List<Reason> fault = diskFault();
         return fault.isEmpty()
@@ -64,7 +64,7 @@ public final class GroupAccess {
                 : Optional.of(Answer.refused("Request refused. No changes were made.", fault));
     }
 
-    /** What speaks against changing what travels with the group, at this moment and here. */
+    /** The refusal to give if the group's resources cannot be changed on this appliance now. */
     public Optional<Answer> notNow(String group, GroupViews.Known s) {
         if (s.state().definition().isEmpty() || s.state().destroyed()) {
             return Optional.of(unknown(group, List.of()));
@@ -144,7 +144,7 @@ public final class GroupAccess {
                         .exceptionally(unreadable -> false);
     }
 
-    /** What speaks against stopping a group that is served here, and starting it again. */
+    /** The reasons not to restart a group that is served here. */
     CompletionStage<List<Reason>> releaseObstacles(GroupViews.Known known) {
         return known.standing() != Standing.HOLDS
                         || known.state().openOperation().isPresent()
@@ -190,9 +190,9 @@ public final class GroupAccess {
     }
 
     /**
-     * Goes on if the change can be made here and now, makes sense, and no member lacks anything for it.
+     * Runs {@code next} if the change is valid, can be made here now, and every member has its prerequisites.
      *
-     * @param next is given the group as it is before
+     * @param next receives the definition before the change
      */
     public CompletionStage<Answer> ifPossible(
             String group,
@@ -215,10 +215,10 @@ public final class GroupAccess {
     }
 
     public static void unseen(Progress news) {
-        // nobody looks on
+        // The caller does not show progress.
     }
 
-    /** @param made whether a group that is not known yet is made */
+    /** @param made whether the request may create an unknown group */
     public CompletionStage<Answer> wish(String group, boolean made, OperatorRequest wish, Consumer<Progress> progress) {
         return names().thenCompose(known -> {
             if (!made && !known.contains(group)) {

@@ -31,7 +31,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
-/** Adds to the answers of the group's actor what only a look at the hosts can tell. */
+/** Adds the results of host probes to the answers of the group's actor. */
 public final class HealthChecks {
     private static final Duration LIMIT = Duration.ofSeconds(2);
 

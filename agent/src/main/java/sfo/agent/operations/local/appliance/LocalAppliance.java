@@ -68,7 +68,7 @@ public final class LocalAppliance implements ApplianceOperations {
                                         .filter(engine -> engine != Engine.BUILTIN)));
     }
 
-    /** @param found by group, what its patterns match and what stays behind */
+    /** @param found the storage discovery findings, by group */
     private record Around(Map<String, List<Reason>> found, Services.Shown services) {}
 
     private Views.GroupView view(GroupViews.Known s, List<Reason> unusable, Around around) {

@@ -135,7 +135,7 @@ public final class LocalFailovers implements FailoverOperations {
                 .thenApplyAsync(this::seenTo);
     }
 
-    /** Whoever resolves a group has seen to what a repair of the journal may have lost. */
+    /** Clears the journal repair warning, because resolving a group deals with whatever the repair lost. */
     private Answer seenTo(Answer resolved) {
         if (resolved.exit() == ExitCode.DONE && agent.journalRepair().isPresent()) {
             try {

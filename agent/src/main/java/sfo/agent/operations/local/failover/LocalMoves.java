@@ -158,7 +158,7 @@ public final class LocalMoves implements MoveOperations {
                                 .map(survey -> SurveyRules.forUndo(group, survey))
                                 .orElseGet(() -> List.of(MoveRules.destinationSilent(to, group.name()))));
                         MoveRules.stillJoining(to, members).ifPresent(reasons::add);
-                        // A group that is failing has nothing to lose to a router that is down.
+                        // A silent gateway does not block moving a group that is already failing.
                         reasons.removeIf(reason -> ReasonCode.GATEWAY_SILENT.isOf(reason) && known.isFailing());
                     }
                     return reasons;

@@ -58,7 +58,7 @@ public final class MemberChanges {
         });
     }
 
-    /** Mirrors end before their other side is no member any more, and begin again with whoever is one then. */
+    /** Stops the mirrors before their standby leaves the group, and restarts them with the new standby. */
     private CompletionStage<Answer> carriedOut(
             GroupViews.Known s, GroupDefinition after, Requests.MembersChange c, Operator by, Consumer<Progress> news) {
         List<Volume> moving = c.in().isPresent() ? after.volumes() : List.of();
@@ -96,7 +96,7 @@ public final class MemberChanges {
                         .handle((begun, e) -> e == null ? answer : unmirrored(answer, after.name(), e)));
     }
 
-    /** Whatever became of the change. */
+    /** Reports that the mirrors did not restart, whether or not the change succeeded. */
     private static Answer unmirrored(Answer answer, String group, Throwable e) {
         return Answer.of(
                 ExitCode.NEEDS_ATTENTION,

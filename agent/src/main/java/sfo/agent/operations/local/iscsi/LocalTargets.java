@@ -32,10 +32,10 @@ public final class LocalTargets implements TargetOperations {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     /**
-     * What is asked for, once it makes sense.
+     * A validated change of a target.
      *
-     * @param from the target that it changes
-     * @param secret a file with that of its CHAP user, if that is a new one
+     * @param from the previous target; empty for a new one
+     * @param secret the file with a new CHAP secret
      */
     private record Wanted(Optional<IscsiTarget> from, IscsiTarget to, Optional<Path> secret) {
         List<Lun> added() {
@@ -152,7 +152,7 @@ public final class LocalTargets implements TargetOperations {
                         : part.runner().blocking(() -> unmake(group, made, answer)));
     }
 
-    /** What an operator should know of it; {@code made} gets those that were not there before. */
+    /** Creates the LUN files, adds the newly created ones to {@code made}, and returns a note for the operator. */
     private String make(String group, Wanted target, List<Lun> made) throws HostException {
         Call call = Call.within(LIMIT);
         List<Lun> found = new ArrayList<>();

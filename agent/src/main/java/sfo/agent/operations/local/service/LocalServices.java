@@ -88,7 +88,7 @@ public final class LocalServices implements ServiceOperations {
         };
     }
 
-    /** Whether or not it is enabled. */
+    /** Runs the service even if it is disabled. */
     @Override
     public CompletionStage<Answer> runService(String group, String name, Operator by) {
         return access.snapshot(group).thenCompose(s -> {
@@ -121,14 +121,13 @@ public final class LocalServices implements ServiceOperations {
         });
     }
 
-    /** What this appliance runs. */
+    /** The services that this appliance runs. */
     public static CompletionStage<Services.Shown> shown(GroupsPart part) {
         CompletableFuture<Services.Shown> reply = new CompletableFuture<>();
         part.registry().tell(new Groups.ToServices(new Services.Show(reply)));
         return reply.completeOnTimeout(Services.Shown.NOTHING, LOOK.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Of all groups that are known here. */
     @Override
     public CompletionStage<List<Views.ServiceView>> listServices() {
         return appliance.status().thenCombine(shown(part), (status, shown) -> {

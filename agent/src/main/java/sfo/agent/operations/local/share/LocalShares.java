@@ -159,7 +159,7 @@ public final class LocalShares implements ShareOperations {
                         .thenCompose(answer -> answer));
     }
 
-    /** Nothing takes back what a controller has done. */
+    /** A failed rejoin needs attention, because a change on the domain controller cannot be rolled back. */
     private static Answer notJoined(GroupDefinition before, HostException why) {
         return before.domain().isEmpty()
                 ? Answer.of(

@@ -137,7 +137,7 @@ public final class LocalGrowth implements GrowthOperations {
             });
         }
 
-        /** The replicas first. */
+        /** Prepares the replicas before the primary. */
         private CompletionStage<List<String>> prepareFrom(long prepared) {
             if (prepared == grown.bytes()) {
                 return completedFuture(List.of());

@@ -99,7 +99,7 @@ public final class LocalVolumes implements VolumeOperations {
                 .whenComplete((answer, error) -> creating.remove(n.group()));
     }
 
-    /** Backing on every member first, then the file systems, then they are mounted and served like the rest: all or none. */
+    /** Creates the backings on every member and then the file systems, and serves them. Creates all volumes or none. */
     private CompletionStage<Answer> create(
             Requests.NewVolumes n,
             GroupViews.Known s,
@@ -336,7 +336,7 @@ public final class LocalVolumes implements VolumeOperations {
                 .toList();
     }
 
-    /** It is mirrored in the end, whatever becomes of that. */
+    /** Forces a full comparison of the replicas. The mirror is restarted even if that request fails. */
     private CompletionStage<Answer> resync(String group, Volume volume) {
         return mirrored(group, volume, false)
                 .thenCompose(ended -> ended.exit() != ExitCode.DONE
@@ -389,7 +389,7 @@ public final class LocalVolumes implements VolumeOperations {
                         }));
     }
 
-    /** Whether those are to be mirrored; fails with the reason of one for which that can't be. */
+    /** Starts or stops the mirrors of the volumes, and fails if any of them fails. */
     public CompletionStage<Void> mirrored(String group, List<Volume> those, boolean wanted) {
         return CompletableFuture.allOf(those.stream()
                 .map(volume -> wants(group, volume, wanted).thenAccept(error -> {
