@@ -10,7 +10,7 @@ import sfo.protocol.json.Json;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AutoServices;
 
-/** Lets a group's services run here, and ends them. Facts: {@code services}. */
+/** Enables and stops a group's auto-services on this host. Facts: {@code services}. */
 final class AutoServicesAdapter implements Adapter<AutoServices> {
     private final Gate gate;
 

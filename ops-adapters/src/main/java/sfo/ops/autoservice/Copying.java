@@ -25,11 +25,14 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Destination;
 
-/** Syncs and tiers, by rsync. Names of files go through find, rsync and xargs, and are never opened by this process. */
+/**
+ * Implements auto-sync and auto-tier with rsync. This process never opens the files; their names pass through find,
+ * rsync and xargs.
+ */
 final class Copying {
-    /** Never copied: who served the volume, users and secrets; and the service's own. */
+    /** Directories that are never copied: the agent's state, which includes users and secrets, and the snapshots. */
     private static final List<String> OWN = List.of(".sfo", SnapshotVolume.FOLDER);
-    /** Disks of initiators: a copy in the midst of their writes is of no use. */
+    /** The directory of LUN files, whose copy is useless if it is taken while initiators write. */
     private static final String LUNS = "luns";
 
     private static final List<String> OWN_AND_LUNS =
@@ -71,7 +74,10 @@ final class Copying {
         }
     }
 
-    /** A folder is never made: where nothing is mounted, it would fill what is below. */
+    /**
+     * Checks the tools and the destination. A missing directory is not created: if its disk is not mounted, the copy
+     * would fill the parent file system.
+     */
     void check(String group, AutoService service) throws HostException {
         if (!lacks().isEmpty()) {
             throw new HostException("missing " + String.join(", ", lacks()));
@@ -109,7 +115,7 @@ final class Copying {
         }
     }
 
-    /** Where there are snapshots, the copy is of one moment. */
+    /** Copies from a temporary snapshot if the file system has snapshots, so that the copy is consistent. */
     String sync(String group, AutoService service, Call call) throws HostException {
         check(group, service);
         String moment = ".sync-" + service.name();
@@ -119,7 +125,7 @@ final class Copying {
             return sync(service, source(group, service), tree(group, service, call), OWN_AND_LUNS, call);
         }
         if (Files.exists(folder)) {
-            volume.remove(moment, call); // of a run that was cut off
+            volume.remove(moment, call); // Left by an interrupted run.
         }
         volume.take(moment, call);
         try {
@@ -222,7 +228,7 @@ final class Copying {
             argv.addAll(List.of("-size", "+" + (service.selection().bytes() - 1) + "c"));
         }
         try {
-            // a list of all files may be longer than what a command may say
+            // Use a file, because the list may exceed the limit on a command's output.
             Path list = Files.createTempFile("sfo-tier-", ".list");
             try {
                 argv.addAll(List.of("-fprintf", list.toString(), "%s %T@ %p\\0"));
@@ -257,7 +263,10 @@ final class Copying {
         return found;
     }
 
-    /** {@code BYTES SECONDS.FRACTION NAME}; not one whose name is no UTF-8: it could not be named to a tool again. */
+    /**
+     * Parses {@code BYTES SECONDS.FRACTION NAME}. Skips a name that is not UTF-8, because it could not be passed to a
+     * tool.
+     */
     private static Optional<Seen> seen(String entry) {
         String[] words = entry.split(" ", 3);
         String[] time = words.length == 3 ? words[1].split("\\.", 2) : new String[0];
@@ -320,7 +329,7 @@ final class Copying {
         return files.stream().filter(file -> file.equals(now.get(file.path()))).toList();
     }
 
-    /** As they are at this moment; who is gone is missing. */
+    /** Reads the files' current sizes and times. Deleted files are omitted. */
     private Map<String, Seen> now(Path folder, List<Seen> files, Call call) throws HostException {
         List<String> argv = List.of("xargs", "--null", "stat", "--printf=%s %.9Y %n\\0", "--");
         String said = exec.run(call, argv, absolute(folder, files)).out();

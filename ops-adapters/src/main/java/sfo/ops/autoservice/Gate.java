@@ -21,21 +21,21 @@ import sfo.protocol.json.Json;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.plan.Resource.AutoServices;
 
-/** Which services may run: a file for each group, which outlives the agent as what it stands for does. */
+/** Controls which services may run. The state is one file per group, so it survives an agent restart. */
 final class Gate {
     private final Path folder;
     private final Exec exec;
     private final Place place;
-    /** By tag, how many acts are under way. */
+    /** The number of running actions, by tag. */
     private final Map<String, Integer> inside = new HashMap<>();
 
-    /** An act on a volume. */
+    /** An action on a volume. */
     @FunctionalInterface
     interface Act<T> {
         T run(Call call) throws HostException;
     }
 
-    /** @param folder gone after a boot */
+    /** @param folder a directory that is cleared at boot */
     Gate(Path folder, Exec exec, Place place) {
         this.folder = folder;
         this.exec = exec;
@@ -46,7 +46,7 @@ final class Gate {
         return folder.resolve(group + ".json");
     }
 
-    /** With the folder: another host's agent may be on this machine. */
+    /** The tag includes the directory, because several agents may share a machine. */
     private String tag(String group, AutoService service) {
         return "auto " + file(group) + " " + service.name();
     }
@@ -62,15 +62,15 @@ final class Gate {
         }
     }
 
-    private boolean lets(String group, AutoService service) throws HostException {
+    private boolean allows(String group, AutoService service) throws HostException {
         return standing(group).stream().flatMap(s -> s.services().stream()).anyMatch(service::equals);
     }
 
-    /** Acts, unless the service may not run here. Its commands carry the service's tag. */
+    /** Runs the action if the service may run here. Its commands carry the service's tag. */
     <T> T pass(String group, AutoService service, Call call, Act<T> act) throws HostException {
         String tag = tag(group, service);
         synchronized (this) {
-            if (!lets(group, service)) {
+            if (!allows(group, service)) {
                 throw new TakenAway("auto-service " + service.name() + " of group " + group
                         + " is not currently allowed to run on this appliance");
             }
@@ -79,7 +79,7 @@ final class Gate {
         try {
             return act.run(new Call(tag, call.deadlineNanos(), call.progress()));
         } catch (HostException | RuntimeException e) {
-            if (lets(group, service)) {
+            if (allows(group, service)) {
                 throw e;
             }
             throw new TakenAway("ended: " + e.getMessage(), e);
@@ -91,12 +91,12 @@ final class Gate {
         }
     }
 
-    /** From now on exactly these run; what runs of others has ended when it returns. */
+    /** Allows exactly these services, and returns when all others have stopped. */
     void set(AutoServices wanted, Call call) throws HostException {
         change(wanted, List.of(), call);
     }
 
-    /** Nothing of the group runs any more when it returns; nor what an agent let run that was killed while it shut this. */
+    /** Stops all of the group's services, including those left by an agent that was killed during this call. */
     void shut(AutoServices known, Call call) throws HostException {
         change(new AutoServices(known.group(), List.of()), known.services(), call);
     }
@@ -122,7 +122,10 @@ final class Gate {
         }
     }
 
-    /** What runs of it, by this agent or an earlier one. An act begins its next command until it is told no. */
+    /**
+     * Ends the service's commands, including an earlier agent's. A running action may start further commands until it
+     * is refused.
+     */
     void end(String group, AutoService service, Call call) throws HostException {
         String tag = tag(group, service);
         try {

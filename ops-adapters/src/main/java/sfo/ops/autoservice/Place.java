@@ -7,19 +7,23 @@ import sfo.ops.api.HostException;
 
 /** Volumes of one host, as auto-services see them. */
 public interface Place {
-    /** The folder of its file system. @throws HostException unless it is mounted here */
+    /**
+     * The volume's mount point.
+     *
+     * @throws HostException unless it is mounted here
+     */
     Path root(String group, String volume) throws HostException;
 
-    /** Every folder that a file has to be removed from to be gone; the root among them. */
+    /** All directories from which a deleted file must be removed, including the root. */
     List<Path> sides(String group, String volume) throws HostException;
 
-    /** There whole or not at all, and on disk, when it returns. */
+    /** Writes a file atomically and durably. */
     void write(String group, String volume, String path, byte[] content) throws HostException;
 
-    /** What its file system does by itself; empty if it can't, or is not mounted here. */
+    /** The file system's own snapshot support; empty if it has none or is not mounted here. */
     Optional<SnapshotVolume> snapshots(String group, String volume) throws HostException;
 
-    /** Who takes snapshots of it: its file system, or else what that lies on; empty if neither can. */
+    /** The snapshot support of the file system, or else of the mirror below it; empty if neither has any. */
     default Optional<? extends Snapshots> anySnapshots(String group, String volume) throws HostException {
         return snapshots(group, volume);
     }

@@ -7,12 +7,12 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Destination;
 
-/** A mounted volume whose file system takes snapshots of itself, sends them, and knows checksums of what it holds. */
+/** A mounted volume whose file system can take and send snapshots, and checksums its data. */
 public interface SnapshotVolume extends Snapshots {
-    /** Folder of snapshots at the root of a volume, where its file system has no other place for them. */
+    /** The snapshot directory at a volume's root, for file systems without a place of their own for snapshots. */
     String FOLDER = ".snapshots";
 
-    /** Where the files of a snapshot are read; empty if nowhere. */
+    /** The directory with a snapshot's files; empty if they are not accessible. */
     Optional<Path> folder(String name);
 
     /**
@@ -28,17 +28,16 @@ public interface SnapshotVolume extends Snapshots {
         return List.of();
     }
 
-    /** What speaks against sending to it. Nothing is asked of another host. */
+    /** Validates the destination without contacting another host. */
     void check(Destination to, Call call) throws HostException;
 
-    /** Of all whole snapshots at the destination; none if nothing was ever sent there. */
+    /** The names of the complete snapshots at the destination. */
     List<String> sent(Destination to, Call call) throws HostException;
 
     /**
-     * Sends a snapshot; it is whole at the destination when it returns.
+     * Sends a snapshot, and returns when the destination has all of it.
      *
-     * @param since one that is on both sides: only what changed since is sent; empty for all of it, to a destination that has
-     *     nothing
+     * @param since the common base of an incremental send; empty for a full send to an empty destination
      */
     void send(String name, Optional<String> since, Destination to, Call call) throws HostException;
 
@@ -49,13 +48,17 @@ public interface SnapshotVolume extends Snapshots {
         throw new HostException("this volume cannot send snapshot streams");
     }
 
-    /** Reads all that is on it. What was found and mended is told; @throws HostException if there is damage */
+    /**
+     * Verifies all data, and returns a summary of what was found and repaired.
+     *
+     * @throws HostException if there is damage
+     */
     String scrub(Call call) throws HostException;
 
-    /** Ends a scrub that is under way, whoever began it; nothing if none is. */
+    /** Cancels any running scrub, whoever started it. */
     void endScrub(Call call) throws HostException;
 
-    /** The words before a command, for it to run where the destination is: none if that is here. */
+    /** The prefix that runs a command on the destination's host; empty for a local destination. */
     static List<String> at(Destination to) {
         return to.login()
                 .map(login -> {
@@ -66,6 +69,6 @@ public interface SnapshotVolume extends Snapshots {
                 .orElse(List.of());
     }
 
-    /** It asks nothing, and ends if the other side is gone. */
+    /** An ssh command that never prompts, and exits if the server stops responding. */
     List<String> SSH = List.of("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=15", "-o", "ServerAliveInterval=15");
 }

@@ -5,16 +5,16 @@ import java.util.function.Predicate;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
-/** Those of a volume that is served here: by its file system, or by the mirror below it. */
+/** The snapshots of a served volume, taken by its file system or by the mirror below it. */
 public interface Snapshots {
-    /** Of all snapshots, whoever made them. */
+    /** The names of all snapshots, whoever took them. */
     List<String> names(Call call) throws HostException;
 
-    /** Makes a read-only one of the whole volume, which is on disk when it returns; refused if the name is taken. */
+    /** Takes a durable, read-only snapshot of the whole volume. Fails if the name is in use. */
     void take(String name, Call call) throws HostException;
 
     void remove(String name, Call call) throws HostException;
 
-    /** Takes away what is left of one that was cut off, if its name is such a one; most take no time, and leave nothing. */
+    /** Removes the remains of interrupted snapshots with matching names. Atomic snapshots leave none. */
     default void endTaking(Predicate<String> named, Call call) throws HostException {}
 }

@@ -24,7 +24,7 @@ import sfo.protocol.model.Destination;
 import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.plan.Resource.AutoServices;
 
-/** Auto-services of one host. What they do is done by tools that are ended with their run; nothing of it is in this process. */
+/** The auto-services of one host. External tools do all the work, so a run can be stopped by killing them. */
 public final class VolumeServices implements ServiceRuns {
     private static final String HISTORIES = ".sfo/auto";
 
@@ -33,7 +33,7 @@ public final class VolumeServices implements ServiceRuns {
     private final Copying copying;
     private final Destinations destinations;
 
-    /** @param run folder that is gone after a boot */
+    /** @param run a directory that is cleared at boot */
     public VolumeServices(Path run, Exec exec, Place place) {
         this.place = place;
         this.gate = new Gate(run, exec, place);
@@ -45,7 +45,7 @@ public final class VolumeServices implements ServiceRuns {
         return new AutoServicesAdapter(gate);
     }
 
-    /** The tools of those kinds that not every host has. */
+    /** The missing tools that only some kinds of service need. */
     public static List<String> lacks() {
         return Copying.lacks();
     }
@@ -132,7 +132,7 @@ public final class VolumeServices implements ServiceRuns {
         gate.end(group, service, call);
     }
 
-    /** @throws HostException if it is not mounted, or its file system can't */
+    /** @throws HostException if the volume is not mounted or its file system has no snapshots */
     private SnapshotVolume need(String group, AutoService service) throws HostException {
         Path root = place.root(group, service.volume());
         return place.snapshots(group, service.volume())

@@ -1,6 +1,6 @@
 /**
- * Auto-services: what they do on a mounted volume, and that they stop when their group is taken away. When they run is
- * decided by the agent. Knows how processes are run, and of a volume no more than a {@link sfo.ops.autoservice.Place}.
+ * Runs auto-services on mounted volumes, and stops them when their group is released. The agent decides when they run.
+ * Volumes are accessed only through {@link sfo.ops.autoservice.Place}.
  */
 @NullMarked
 package sfo.ops.autoservice;

@@ -108,7 +108,7 @@ final class DrillSite {
         return Files.isDirectory(scratch) && scratch.toFile().getUsableSpace() < SplitBrainCopy.ROOM_LEFT;
     }
 
-    @SuppressWarnings("unchecked") // keyed by its own kind
+    @SuppressWarnings("unchecked") // Each adapter is stored under its own resource class.
     private Adapter<Resource> adapter(Resource resource) {
         return (Adapter<Resource>) Objects.requireNonNull(adapters.get(resource.getClass()), resource.title());
     }

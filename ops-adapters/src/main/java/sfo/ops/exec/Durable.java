@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
-/** Files that are, after a power cut, either as before or wholly as written. */
+/** Writes files atomically: after a power cut, a file has either its old or its new content. */
 public final class Durable {
     private Durable() {}
 
-    /** Writes aside, fsync, rename, fsync of the folder; makes missing folders. */
+    /** Writes and flushes a temporary file, renames it, and flushes the directory. Creates missing directories. */
     public static void write(Path file, byte[] content) throws IOException {
         Path folder = file.toAbsolutePath().getParent();
         if (folder == null) {
@@ -39,7 +39,7 @@ public final class Durable {
         }
     }
 
-    /** Makes what was created, renamed or removed in a folder last. */
+    /** Flushes a directory, so that changes to its entries survive a power cut. */
     public static void sync(Path folder) throws IOException {
         try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
             channel.force(true);

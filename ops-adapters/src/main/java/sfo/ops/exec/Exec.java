@@ -34,14 +34,14 @@ public final class Exec {
     public static final int MAX_OUTPUT = 8 << 20;
 
     private static final String TAG = "SFO_STEP";
-    /** Of one command, and all that it forks, whatever session they are in. */
+    /** The environment variable that identifies one command and all its descendants, even in other sessions. */
     private static final String RUN = "SFO_RUN";
 
-    /** Unlike an earlier agent's of the same process id, whose servers may still run. */
+    /** Distinguishes this agent from an earlier one with the same process ID, whose servers may still run. */
     private static final String THIS_JVM = ProcessHandle.current().pid() + "-" + System.nanoTime() + "-";
 
     private static final AtomicLong RUNS = new AtomicLong();
-    /** For the children of one that did not end well. */
+    /** The time allowed for killing the children of a failed command. */
     private static final Duration GRACE = Duration.ofSeconds(2);
 
     /** Shields a command from signals to the agent's process group, and from the pipes that close when the agent ends. */
@@ -63,7 +63,7 @@ public final class Exec {
         this(argv -> argv);
     }
 
-    /** @param started what is started in the place of a command: for tests of what becomes of a host whose tools fail */
+    /** @param started rewrites each command line, so that tests can substitute failing tools */
     public Exec(UnaryOperator<List<String>> started) {
         this.started = started;
     }
@@ -76,10 +76,10 @@ public final class Exec {
     }
 
     /**
-     * Runs to the end, whatever the exit code.
+     * Runs a command, and returns its output whatever the exit code.
      *
-     * @throws HostException if it is missing, hangs, floods, or ends while a child of it keeps its output open; then
-     *     nothing that it started is left, unless it is a repair or a resize
+     * @throws HostException if it is missing, times out, prints too much, or leaves a child holding its output open;
+     *     all its processes are then killed, unless it is a repair or a resize
      */
     public Output run(Call call, List<String> argv, String stdin) throws HostException {
         CommandKind kind = CommandKind.of(argv);
@@ -98,10 +98,10 @@ public final class Exec {
     }
 
     /**
-     * Two commands to their end, the second reading what the first writes, however much that is. What is said is the
-     * second's output, and the errors of both; the exit code is the second's, or the first's if only that failed.
+     * Runs {@code from | into}, without a limit on the piped data. Returns the second command's output and the errors
+     * of both. The exit code is the second's, or the first's if only that failed.
      *
-     * @throws HostException as {@link #run}
+     * @throws HostException as {@link #run} does
      */
     public Output pipe(Call call, List<String> from, List<String> into) throws HostException {
         return runAll(call, List.of(from, into), "", CommandKind.ORDINARY);
@@ -176,7 +176,7 @@ public final class Exec {
         return shielded;
     }
 
-    /** With all that they started; {@code why}, for the caller to throw. */
+    /** Kills the processes and their descendants unless they must finish, and returns the exception to throw. */
     private static HostException ended(List<Process> processes, String run, CommandKind kind, HostException why) {
         if (kind.mustFinish()) {
             return new HostException(why.getMessage() + "; the command was left to finish", why);
@@ -190,7 +190,11 @@ public final class Exec {
         return why;
     }
 
-    /** Runs to the end and wants exit code 0. @throws HostException with the command's own words otherwise */
+    /**
+     * Runs a command and returns its standard output.
+     *
+     * @throws HostException with its error text if the exit code is not 0
+     */
     public String need(Call call, List<String> argv, String stdin) throws HostException {
         Output output = run(call, argv, stdin);
         if (!output.ok()) {
@@ -205,7 +209,7 @@ public final class Exec {
         return need(call, List.of(argv), "");
     }
 
-    /** The same of one that has nothing to say when it did what it was told. */
+    /** Like {@link #need}, but also fails if the command prints anything. */
     public void tell(Call call, String... argv) throws HostException {
         String said = need(call, argv);
         if (!said.isEmpty()) {
@@ -227,7 +231,7 @@ public final class Exec {
         ProcessBuilder builder = new ProcessBuilder(session);
         builder.environment().remove(TAG);
         builder.environment().remove(RUN);
-        // set by the launcher to keep the agent small; a server of many clients wants its arenas
+        // The launcher limits arenas to keep the agent small. A server with many clients needs the default.
         builder.environment().remove("MALLOC_ARENA_MAX");
         builder.environment().put("LC_ALL", "C");
         builder.environment().putAll(environment);
@@ -249,10 +253,10 @@ public final class Exec {
     }
 
     /**
-     * Starts a command that tells, line by line, what happens, and ends when nobody reads it any more: with the agent, or when
-     * what is returned is destroyed.
+     * Starts a command that prints one event per line. It ends with the agent, or when the returned process is
+     * destroyed.
      *
-     * @param line called by a thread of its own
+     * @param line called on a dedicated thread
      */
     public Process follow(List<String> argv, Consumer<String> line) throws HostException {
         try {
@@ -264,7 +268,7 @@ public final class Exec {
                 try (BufferedReader out = process.inputReader(StandardCharsets.UTF_8)) {
                     out.lines().forEach(line);
                 } catch (IOException | UncheckedIOException unread) {
-                    process.destroy(); // its caller sees that it ended
+                    process.destroy(); // The caller notices that the process has ended.
                 }
             });
             return process;
@@ -273,7 +277,7 @@ public final class Exec {
         }
     }
 
-    /** Starts a command whose output, or input, is more than memory holds. */
+    /** Starts a command whose input or output is too large for memory. */
     public Streaming stream(List<String> argv) throws HostException {
         try {
             ProcessBuilder builder = new ProcessBuilder(started.apply(argv));
@@ -286,7 +290,7 @@ public final class Exec {
         }
     }
 
-    /** Where a tool is on the PATH (and the sbin folders), or by its own path, if it is here. */
+    /** Finds an executable on the PATH, in the sbin directories, or at its absolute path. */
     public static Optional<Path> find(String tool) {
         String path = System.getenv().getOrDefault("PATH", "") + ":/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin";
         return Stream.of(path.split(":"))
@@ -327,7 +331,7 @@ public final class Exec {
             try {
                 stream.close();
             } catch (IOException closedByTheCommand) {
-                // it does not read: fine
+                // The command need not read its input.
             }
             return CompletableFuture.completedFuture(null);
         }
@@ -336,7 +340,7 @@ public final class Exec {
                     try (stream) {
                         stream.write(text.getBytes(StandardCharsets.UTF_8));
                     } catch (IOException closedByTheCommand) {
-                        // its exit code tells
+                        // The exit code reports any failure.
                     }
                 },
                 Exec::thread);

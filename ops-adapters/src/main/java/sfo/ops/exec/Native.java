@@ -22,8 +22,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * The few system calls about file systems, and about sockets of other processes and of libraries, that the JDK lacks. Needs root (or the process's own user); a
- * socket that was fetched is closed again before a method returns, so that its owner's death still ends its connections.
+ * System calls that the JDK lacks, for file systems and for the sockets of other processes and libraries. Access to
+ * another user's process needs root. A borrowed socket is closed before each method returns, so its connection still
+ * ends when its owner dies.
  */
 public final class Native {
     private static final int SYS_PIDFD_OPEN = 434;
@@ -41,8 +42,8 @@ public final class Native {
     private static final int TCP_KEEPCNT = 6;
     private static final int TCP_INFO = 11;
     private static final int TCP_USER_TIMEOUT = 18;
-    /** How often an idle connection is tried within its limit. */
-    private static final int BEATS = 4;
+    /** The number of keepalive probes within an idle connection's timeout. */
+    private static final int KEEPALIVE_PROBES = 4;
 
     private static final int STATVFS_BYTES = 112;
     private static final int FILES = 40;
@@ -66,7 +67,7 @@ public final class Native {
     private static final int SHUT_RDWR = 2;
     private static final int ENOTCONN = 107;
     /** EBADF, ENOTSOCK: closed since it was listed. ENOPROTOOPT, EOPNOTSUPP: not TCP. */
-    private static final Set<Integer> NOT_THIS = Set.of(9, 88, 92, 95);
+    private static final Set<Integer> NOT_A_TCP_SOCKET = Set.of(9, 88, 92, 95);
 
     /** The part of libc that is called. */
     private static final class C {
@@ -117,9 +118,9 @@ public final class Native {
     private Native() {}
 
     /**
-     * The TCP sockets of process {@code pid} now. From here on each gives up when its peer has been silent for {@code
-     * limit}, idle or not; one that listens hands that on to every connection that it accepts. Each is also tuned for low
-     * latency. Costs the same however many connections the host has.
+     * Returns the TCP sockets of process {@code pid}, after setting each to time out when its peer is silent for
+     * {@code limit}, even if idle. Accepted connections inherit the timeout. Each is also tuned for low latency. Costs
+     * the same however many connections the host has.
      */
     public static List<Tcp> boundSilence(long pid, Duration limit) throws IOException {
         List<Tcp> found = new ArrayList<>();
@@ -139,7 +140,7 @@ public final class Native {
         return found;
     }
 
-    /** As {@link #boundSilence(long, Duration)} of one socket alone; empty if it is none that listens or is connected. */
+    /** Like {@link #boundSilence(long, Duration)} for one socket; empty unless it is listening or connected. */
     public static Optional<Tcp> boundSilence(long pid, int fd, Duration limit) throws IOException {
         int process = call("pidfd_open of process " + pid, SYS_PIDFD_OPEN, (int) pid, 0, 0);
         try {
@@ -159,7 +160,7 @@ public final class Native {
                 C.shutdown(socket, SHUT_RDWR);
             }
         } catch (LastErrorException e) {
-            if (e.getErrorCode() != ENOTCONN && !NOT_THIS.contains(e.getErrorCode())) {
+            if (e.getErrorCode() != ENOTCONN && !NOT_A_TCP_SOCKET.contains(e.getErrorCode())) {
                 throw new IOException("cannot shut down socket " + fd + ": " + e.getMessage(), e);
             }
         } finally {
@@ -184,8 +185,8 @@ public final class Native {
     }
 
     /**
-     * Where, from there on, the next bytes of a file are that are in no hole; {@link Long#MAX_VALUE} if nowhere. Where a file
-     * system can't tell, nothing is a hole.
+     * The offset of the next data in a sparse file, or {@link Long#MAX_VALUE} if only a hole follows. Without SEEK_DATA
+     * support, the whole file counts as data.
      */
     public static long nextData(Path file, long from) throws IOException {
         int fd;
@@ -204,10 +205,10 @@ public final class Native {
     }
 
     /**
-     * Whether what this thread starts from here on is part of a disk: the kernel never has it wait for memory until that disk has
-     * written something. Only who may override resource limits can say so (root may, if nobody took that from it).
+     * Sets PR_SET_IO_FLUSHER for this thread and the processes that it starts. Their memory allocations then never wait
+     * for writeback, which would deadlock a storage daemon. Needs CAP_SYS_RESOURCE.
      *
-     * @return whether the kernel took it
+     * @return false if the capability is missing
      */
     public static boolean startsDisks(boolean so) throws IOException {
         NativeLong none = new NativeLong(0);
@@ -223,9 +224,9 @@ public final class Native {
     }
 
     /**
-     * Keeps a file in memory, as long as what is returned is there.
+     * Locks a file in memory for as long as the returned buffer is reachable.
      *
-     * @throws IOException also if this process may not lock as much
+     * @throws IOException also if the memory lock limit is too low
      */
     public static MappedByteBuffer lock(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
@@ -237,7 +238,7 @@ public final class Native {
         }
     }
 
-    /** How many more files that file system has room for; empty if it knows no limit but its bytes. */
+    /** The number of free inodes; empty if the file system has no such limit. */
     public static OptionalLong freeFiles(Path on) throws IOException {
         ByteBuffer found = ByteBuffer.allocateDirect(STATVFS_BYTES).order(ByteOrder.nativeOrder());
         try {
@@ -248,7 +249,10 @@ public final class Native {
         return found.getLong(FILES) == 0 ? OptionalLong.empty() : OptionalLong.of(found.getLong(FILES_FREE));
     }
 
-    /** As {@link #boundSilence(long, Duration)} of this process's own, by which its listeners end what peers without power have left open. */
+    /**
+     * Like {@link #boundSilence(long, Duration)} for this process, so that connections from peers that lost power are
+     * closed.
+     */
     public static void boundOwnSilence(Duration limit) throws IOException {
         try (DirectoryStream<Path> fds = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
             for (Path fd : fds) {
@@ -287,7 +291,7 @@ public final class Native {
         }
     }
 
-    /** {@code socket} is its number here, {@code fd} where it was found. */
+    /** {@code fd} is the descriptor in the owning process, and {@code socket} its duplicate in this one. */
     private static Optional<Tcp> bound(int fd, int socket, Duration limit) {
         ByteBuffer info = get(socket, TCP_INFO, TCP_INFO_BYTES);
         int state = info.get(STATE);
@@ -295,11 +299,11 @@ public final class Native {
             return Optional.empty();
         }
         if (get(socket, TCP_USER_TIMEOUT, Integer.BYTES).getInt(0) != limit.toMillis()) {
-            int beat = (int) Math.max(1, limit.toSeconds() / BEATS);
+            int beat = (int) Math.max(1, limit.toSeconds() / KEEPALIVE_PROBES);
             set(socket, SOL_SOCKET, SO_KEEPALIVE, 1);
             set(socket, IPPROTO_TCP, TCP_KEEPIDLE, beat);
             set(socket, IPPROTO_TCP, TCP_KEEPINTVL, beat);
-            set(socket, IPPROTO_TCP, TCP_KEEPCNT, BEATS - 1);
+            set(socket, IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_PROBES - 1);
             set(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, (int) limit.toMillis());
             tuneForRequests(socket);
         }
@@ -338,9 +342,9 @@ public final class Native {
         }
     }
 
-    /** Nothing to bound, if it is no TCP socket, or none any more. */
+    /** Throws unless the error only means that the descriptor is closed or is not a TCP socket. */
     private static void refused(int fd, LastErrorException e) throws IOException {
-        if (!NOT_THIS.contains(e.getErrorCode())) {
+        if (!NOT_A_TCP_SOCKET.contains(e.getErrorCode())) {
             throw new IOException("cannot set TCP timeouts on socket " + fd + ": " + e.getMessage(), e);
         }
     }

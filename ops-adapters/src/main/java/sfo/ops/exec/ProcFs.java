@@ -16,12 +16,12 @@ import sfo.ops.api.HostException;
 public final class ProcFs {
     private ProcFs() {}
 
-    /** Names of folders may be no text. */
+    /** Decodes leniently, because directory names need not be valid UTF-8. */
     public static String mountInfo(Path process) throws IOException {
         return new String(Files.readAllBytes(process.resolve("mountinfo")), StandardCharsets.UTF_8);
     }
 
-    /** A process with a mount namespace of its own keeps its copy of a mount, where mounts are not shared with it. */
+    /** Finds processes that still have the source mounted in a private mount namespace. */
     public static Optional<String> mountedElsewhere(String source) throws HostException {
         Map<Path, String> found = new LinkedHashMap<>();
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
@@ -43,7 +43,7 @@ public final class ProcFs {
     public static String name(Path process) {
         String number = "process " + process.getFileName();
         try {
-            // cut off by the kernel, perhaps within a letter
+            // The kernel truncates the name, possibly inside a multibyte character.
             return new String(Files.readAllBytes(process.resolve("comm")), StandardCharsets.UTF_8).strip() + " ("
                     + number + ")";
         } catch (IOException gone) {

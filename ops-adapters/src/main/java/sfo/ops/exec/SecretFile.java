@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Set;
 import sfo.ops.api.HostException;
 
-/** A text that nobody but the file's owner may read. */
+/** Reads and writes files that only their owner may access. */
 public final class SecretFile {
-    private static final Set<PosixFilePermission> ITS_OWNERS =
+    private static final Set<PosixFilePermission> OWNER_ONLY =
             EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
 
     private static final int MOST_BYTES = 64 << 10;
@@ -30,13 +30,13 @@ public final class SecretFile {
                 .orElseThrow(() -> new HostException(file + " is empty; expected the secret on its first line"));
     }
 
-    /** @throws HostException if it can't be read, or others can read it too; it has nothing of what is in the file */
+    /** @throws HostException if the file is unreadable or accessible to others; the message never quotes its content */
     public static List<String> lines(Path file) throws HostException {
         try {
-            if (!ITS_OWNERS.containsAll(Files.getPosixFilePermissions(file))) {
+            if (!OWNER_ONLY.containsAll(Files.getPosixFilePermissions(file))) {
                 throw new HostException(file + " is accessible to other users; run: chmod 600 " + file);
             }
-            // a pipe would be waited for for ever
+            // Reading a pipe could block forever.
             if (!Files.isRegularFile(file) || Files.size(file) > MOST_BYTES) {
                 throw new HostException(file + ": expected a regular file of at most " + (MOST_BYTES >> 10) + " KiB");
             }
@@ -53,7 +53,7 @@ public final class SecretFile {
         Path aside = file.resolveSibling(file.getFileName() + ".new");
         Files.deleteIfExists(aside);
         // Durable.write fills this file and renames it.
-        Files.createFile(aside, PosixFilePermissions.asFileAttribute(ITS_OWNERS));
+        Files.createFile(aside, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
         Durable.write(file, text.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -13,8 +13,8 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
 /**
- * A command that writes or reads a stream of any length, for as long as its caller moves the bytes. Closed before its end it is
- * killed, and sees no end of its input.
+ * A running command whose input or output is a stream of any length. Closing it early kills it, so it cannot mistake
+ * truncated input for complete.
  */
 public final class Streaming implements AutoCloseable {
     /** The exit value of a process that a signal has ended is above this. */
@@ -30,20 +30,20 @@ public final class Streaming implements AutoCloseable {
         this.errors = errors;
     }
 
-    /** What it writes. */
+    /** The command's standard output. */
     public InputStream output() {
         return process.getInputStream();
     }
 
-    /** What it reads. */
+    /** The command's standard input. */
     public OutputStream input() {
         return process.getOutputStream();
     }
 
     /**
-     * Ends its input, and waits for it.
+     * Closes the command's input and waits for it to exit.
      *
-     * @throws HostException with its own words unless it ends with 0 in time
+     * @throws HostException with its error text unless it exits with 0 in time
      */
     public void end(Call call) throws HostException {
         endInput();
@@ -68,7 +68,7 @@ public final class Streaming implements AutoCloseable {
         try {
             process.getOutputStream().close();
         } catch (IOException closedByTheCommand) {
-            // its exit code tells
+            // The exit code reports any failure.
         }
     }
 
@@ -104,7 +104,7 @@ public final class Streaming implements AutoCloseable {
         });
     }
 
-    /** With what it has started. */
+    /** Kills the command and its descendants. */
     @Override
     public void close() {
         List<ProcessHandle> started = process.descendants().toList();

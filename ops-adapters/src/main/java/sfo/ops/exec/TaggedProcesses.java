@@ -18,7 +18,7 @@ final class TaggedProcesses {
     /** Marks a command that is never killed. The value is the device that it works on. */
     static final String MUST_FINISH = "SFO_MUST_FINISH";
 
-    /** At most, on a busy machine: from the new memory to the new environment. */
+    /** The longest time for which a process in exec has no environment, on a busy machine. */
     private static final Duration EXEC_TAKES = Duration.ofSeconds(1);
 
     private static final long POLL_MILLIS = 100;
@@ -48,7 +48,7 @@ final class TaggedProcesses {
         }
     }
 
-    /** Until none is found: one that forks while it is looked for leaves one more. */
+    /** Kills the tagged processes, and repeats the scan until it finds none, because one may fork during a scan. */
     static int endAll(String variable, String value, Call call) throws HostException {
         int ended = 0;
         for (List<ProcessHandle> found = carriers(variable, value);
@@ -91,8 +91,8 @@ final class TaggedProcesses {
             String environment = environment(pid);
             boolean becomes = true;
             while (environment.isEmpty() && becomes && System.nanoTime() < until) {
-                becomes = becomesAnother(pid);
-                // once more, also if it no longer does: it may have its environment since
+                becomes = isInExec(pid);
+                // Read again in either case, because the exec may have just finished.
                 environment = environment(pid);
             }
             return ("\0" + environment).contains("\0" + prefix);
@@ -106,10 +106,10 @@ final class TaggedProcesses {
     }
 
     /**
-     * Whether it is in the midst of exec: it has memory (vsize) and no environment yet (env_end). Neither a kernel
-     * thread nor a zombie has memory, and an environment that is empty has an end too. Source: proc(5), stat.
+     * Whether the process is in the middle of exec: it has memory (vsize) and no environment yet (env_end). Neither a
+     * kernel thread nor a zombie has memory, and an environment that is empty has an end too. Source: proc(5), stat.
      */
-    private static boolean becomesAnother(long pid) throws IOException {
+    private static boolean isInExec(long pid) throws IOException {
         String stat = Files.readString(Path.of("/proc/" + pid + "/stat"), StandardCharsets.ISO_8859_1);
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
         return fields.length > 48 && !fields[20].equals("0") && fields[48].equals("0");

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import sfo.ops.api.Lack;
 
-/** What adapters need of a host. */
+/** Checks that a host has the privileges, tools and kernel modules that an adapter needs. */
 public final class Tools {
     private Tools() {}
 
@@ -20,7 +20,7 @@ public final class Tools {
 
     /**
      * @param packages by tool, the Debian package that has it
-     * @param modules of the kernel
+     * @param modules the required kernel modules
      */
     public static List<Lack> lacks(Map<String, String> packages, boolean fuse, String... modules) {
         List<Lack> lacks = new ArrayList<>();
@@ -45,7 +45,7 @@ public final class Tools {
         return lacks;
     }
 
-    /** Loaded, built in, or there to be loaded. */
+    /** Whether the module is loaded, built in or loadable. */
     private static boolean hasModule(String name) {
         try {
             if (Files.exists(Path.of("/sys/module", name))
@@ -62,7 +62,7 @@ public final class Tools {
             }
             return false;
         } catch (IOException e) {
-            return true; // who cannot tell says nothing against it
+            return true; // Assume that it exists if the lists are unreadable.
         }
     }
 

@@ -17,12 +17,15 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 /**
- * Makes an act fail, for tests: a file {@code KIND} of one folder (a real host's is named by the system property
- * {@code sfo.faults}, unset in production) with {@code [apply|revert] [before|after] WHAT},
- * where WHAT is {@code fail}, {@code die} (the JVM halts with 137, as by kill -9) or {@code hang-ms N}. Each line strikes
- * once, the first one first, by default at the next apply or revert, before the act. Kinds are the resources' names in JSON,
- * such as {@code primary-volume}, and of the embedded mirror: {@code open-target}, {@code connect}, {@code mirror-copy}, {@code disconnect},
- * {@code target-begins}, {@code target-synced}, {@code close-target} (all of them {@code apply}).
+ * Injects failures into adapters for tests. On a real host, the system property {@code sfo.faults} names the directory
+ * of the fault files; it is unset in production.
+ *
+ * <p>A file is named after a resource's JSON type, such as {@code primary-volume}. Each line has the form
+ * {@code [apply|revert] [before|after] WHAT}, where WHAT is {@code fail}, {@code die} (halt the JVM with 137, as kill
+ * -9 does) or {@code hang-ms N}. Lines fire once each and in order, by default before the next apply or revert.
+ *
+ * <p>The embedded mirror adds these names, which all count as {@code apply}: {@code open-target}, {@code connect},
+ * {@code mirror-copy}, {@code disconnect}, {@code target-begins}, {@code target-synced} and {@code close-target}.
  */
 public final class Faults {
     public static final String APPLY = "apply";
@@ -31,7 +34,7 @@ public final class Faults {
     private static final List<String> VERBS = List.of(APPLY, REVERT);
     private static final List<String> MOMENTS = List.of("before", "after");
 
-    /** Does what an adapter does. */
+    /** An adapter call. */
     @FunctionalInterface
     public interface Act<T> {
         T run() throws HostException;
@@ -46,7 +49,7 @@ public final class Faults {
         this.death = death;
     }
 
-    /** Those of the folder that the system property names. */
+    /** The faults in the directory that {@code sfo.faults} names; empty if it is unset. */
     public static Optional<Faults> wanted() {
         return Optional.ofNullable(System.getProperty("sfo.faults"))
                 .map(folder ->
@@ -110,7 +113,7 @@ public final class Faults {
         call.check("waiting in an injected hang of " + kind);
     }
 
-    /** {@code inner} with this hook around its acts. */
+    /** Wraps an adapter so that faults are injected around its calls. */
     public <R extends Resource> Adapter<R> around(Adapter<R> inner) {
         String name = inner.kind()
                 .getSimpleName()

@@ -1,4 +1,4 @@
-/** Failures on demand, for tests of any host. Knows the adapters' interface; no adapter. */
+/** Fault injection for tests, on real and embedded hosts. Depends only on the adapter interfaces. */
 @NullMarked
 package sfo.ops.faults;
 

@@ -17,8 +17,8 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.control.Views.PluginView;
 
 /**
- * Each peer's device by its fence agent. How agents are told and answer: FenceAgentAPI, of the ClusterLabs project; a status
- * ends with 0 for on and 2 for off. A program that fails to start ends with 2 as well, so the words have to say it too.
+ * Controls the peers' fence devices through ClusterLabs' FenceAgentAPI. A status query exits with 0 for on and 2 for
+ * off. A fence agent that fails to start also exits with 2, so its output must confirm the state.
  */
 public final class FenceAgents implements FenceDevices {
     private static final int ON = 0;
@@ -26,7 +26,7 @@ public final class FenceAgents implements FenceDevices {
     private static final Pattern SAYS_ON = Pattern.compile("(?im)^Status: ON$");
     private static final Pattern SAYS_OFF = Pattern.compile("(?im)^Status: OFF$");
     private static final Pattern STATUS_ACTION = Pattern.compile("<action\\s[^>]*name=[\"']status[\"']");
-    /** Of what an agent says; it may be a page. */
+    /** How many characters of a fence agent's output are shown. */
     private static final int SHOWN = 400;
 
     private final Exec exec;
@@ -50,12 +50,12 @@ public final class FenceAgents implements FenceDevices {
     public Finding ask(String appliance) throws HostException {
         Settings.Fence fence = fence(appliance);
         Secrets secrets = Secrets.read(fence.secrets());
-        Exec.Output said = run(fence, secrets, "status");
-        String words = words(said, secrets);
-        if (said.exit() == OFF && SAYS_OFF.matcher(said.out()).find()) {
+        Exec.Output output = run(fence, secrets, "status");
+        String words = maskedOutput(output, secrets);
+        if (output.exit() == OFF && SAYS_OFF.matcher(output.out()).find()) {
             return new Finding(true, words);
         }
-        if (said.exit() == ON && SAYS_ON.matcher(said.out()).find()) {
+        if (output.exit() == ON && SAYS_ON.matcher(output.out()).find()) {
             return new Finding(false, words);
         }
         if (hasNoStatusAction(fence, secrets)) {
@@ -64,7 +64,7 @@ public final class FenceAgents implements FenceDevices {
         }
         throw new HostException(
                 fence.agent() + " did not report whether " + appliance + " is on or off: it exited with status "
-                        + said.exit() + (words.isEmpty() ? " and no output" : ": " + words));
+                        + output.exit() + (words.isEmpty() ? " and no output" : ": " + words));
     }
 
     /** An agent lists its actions in its metadata. Without such a list, nothing is known. */
@@ -80,9 +80,9 @@ public final class FenceAgents implements FenceDevices {
         Secrets secrets = Secrets.read(fence.secrets());
         String switched;
         try {
-            switched = words(run(fence, secrets, "off"), secrets);
+            switched = maskedOutput(run(fence, secrets, "off"), secrets);
         } catch (HostException e) {
-            // it may have been switched off all the same
+            // The device may have cut the power despite the error.
             switched = String.valueOf(e.getMessage());
         }
         try {
@@ -111,9 +111,12 @@ public final class FenceAgents implements FenceDevices {
         return exec.run(Call.within(fence.limit()), List.of(program.toString()), told + "action=" + action + "\n");
     }
 
-    /** Some also warn of what they were told, with it, on the other output. */
-    private static String words(Exec.Output said, Secrets secrets) {
-        String all = said.out().isBlank() ? said.err() : said.out();
+    /**
+     * The output with secrets masked. Standard output is preferred, because some agents echo their options on standard
+     * error.
+     */
+    private static String maskedOutput(Exec.Output output, Secrets secrets) {
+        String all = output.out().isBlank() ? output.err() : output.out();
         String words = secrets.mask(all).strip().replaceAll("\\s+", " ");
         return words.length() <= SHOWN ? words : words.substring(0, SHOWN) + "…";
     }
@@ -122,7 +125,7 @@ public final class FenceAgents implements FenceDevices {
         return new Lack(agent, "apt-get install fence-agents");
     }
 
-    /** Each agent that the settings name, once. */
+    /** Lists each configured fence agent once. */
     public List<PluginView> plugins() {
         return fences.values().stream()
                 .map(Settings.Fence::agent)

@@ -9,9 +9,9 @@ import java.util.Optional;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.SecretFile;
 
-/** Options of a fence agent that are shown to nobody. Read for each call: a password that was changed is used at once. */
+/** A fence agent's secret options. They are read for each call, so a changed password takes effect at once. */
 record Secrets(Map<String, String> options) {
-    /** @throws HostException if it can't be read, others can read it too, or a line is no option */
+    /** @throws HostException if the file is unreadable, accessible to others or malformed */
     static Secrets read(Optional<Path> from) throws HostException {
         if (from.isEmpty()) {
             return new Secrets(Map.of());
@@ -26,7 +26,7 @@ record Secrets(Map<String, String> options) {
                 continue;
             }
             if (equals < 1) {
-                // the line itself may be the secret
+                // Do not quote the line, which may be the secret.
                 throw new HostException(file + ":" + (i + 1) + ": expected a line such as passwd=…");
             }
             options.put(line.substring(0, equals), line.substring(equals + 1));
@@ -34,10 +34,10 @@ record Secrets(Map<String, String> options) {
         return new Secrets(options);
     }
 
-    /** The text without any of the values. */
+    /** Replaces every secret value in the text. */
     String mask(String text) {
         String masked = text;
-        // one may be a part of another
+        // One value may contain another.
         List<String> longestFirst = options.values().stream()
                 .filter(value -> !value.isBlank())
                 .sorted(Comparator.comparingInt(String::length).reversed())
@@ -48,7 +48,7 @@ record Secrets(Map<String, String> options) {
         return masked;
     }
 
-    /** Records say all that they have. */
+    /** Omits the values, which a record's default would print. */
     @Override
     public String toString() {
         return "Secrets" + options.keySet();

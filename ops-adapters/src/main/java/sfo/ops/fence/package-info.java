@@ -1,6 +1,5 @@
 /**
- * Switches other appliances off by programs of fence-agents, any of them: what an agent is told goes to its standard input, never
- * onto a command line.
+ * Powers peers off with any program from fence-agents. Options go to its standard input, never onto the command line.
  */
 @NullMarked
 package sfo.ops.fence;

@@ -42,7 +42,7 @@ record FileCreation(Exec exec, Path point, List<Path> shares) {
         }
     }
 
-    /** What shows without a write. */
+    /** Finds the obstacles that can be detected without a write. */
     Optional<String> inspect(Call call) throws HostException {
         for (int from = 0; from < shares.size(); from += BATCH) {
             Optional<String> obstacle = inspect(shares.subList(from, Math.min(shares.size(), from + BATCH)), call);
@@ -91,7 +91,7 @@ record FileCreation(Exec exec, Path point, List<Path> shares) {
         String file = point.resolve(".sfo/health.new").toString();
         Exec.Output created =
                 exec.run(call, "dd", "if=/dev/zero", "of=" + file, "bs=4096", "count=1", "conv=excl", "status=none");
-        exec.run(call, "rm", "-fd", file); // Also one that an earlier agent or a restore has left.
+        exec.run(call, "rm", "-fd", file); // Also removes a file that an earlier agent or a restore has left.
         String cause = created.ok() ? "" : DiskProbe.cause(created);
         if (created.ok() || cause.equals("File exists") || ProbeFile.isAboutPath(cause)) {
             return Optional.empty();

@@ -9,7 +9,7 @@ import java.time.Duration;
 final class IdleDisk {
     static final Duration AWAKE = Duration.ofMinutes(10);
     static final Duration SETTLE = Duration.ofMinutes(2);
-    /** In sectors. More than this between two probes is not their aftermath. */
+    /** More sectors than this between two probes cannot have been caused by the probes. */
     static final long NOISE = 2048;
 
     private long usedAt;

@@ -20,7 +20,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 import sfo.protocol.plan.Resource.IscsiServer;
 
-/** Files of LUNs on mounted volumes: there whole or not at all, since what is made has another name until it is on disk. */
+/** Allocates LUN files on mounted volumes. Creation is atomic: a file has a temporary name until it is on disk. */
 public final class AllocatedFiles implements LunFiles {
     private final Exec exec;
     private final BiFunction<String, String, Path> mountPoints;
@@ -50,7 +50,7 @@ public final class AllocatedFiles implements LunFiles {
             }
             Files.createDirectories(folder);
             Files.deleteIfExists(fresh);
-            // fallocate takes all there is before it fails, and so would clients' writes meanwhile
+            // Check first: fallocate would use up all free space before it fails, and clients' writes would fail too.
             long free = unreserved(folder, call);
             if (free < lun.bytes()) {
                 throw new HostException("not enough space for a LUN of " + (lun.bytes() >> 20) + " MiB: volume "
@@ -168,7 +168,7 @@ public final class AllocatedFiles implements LunFiles {
                 + lun.bytes() + "; move the file away or specify its actual size");
     }
 
-    /** Its size; less than 0 if there is no such file. */
+    /** The file's size, or -1 if it does not exist. */
     static long bytes(Path file) throws HostException {
         try {
             return Files.isRegularFile(file) ? Files.size(file) : -1;

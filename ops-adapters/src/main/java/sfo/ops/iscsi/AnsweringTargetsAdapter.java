@@ -18,13 +18,14 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringTargets;
 
 /**
- * Asks every disk as an initiator inside the group host, by the failover address, while its interface may still be down.
- * Asked once: a server that takes orders has all of its targets. Facts: {@code silent}, those that did not answer.
+ * Verifies every LUN as an initiator in the group's network namespace, at the failover address, whose interface may
+ * still be down. There is no retry, because a configured server already has all its targets. Facts: {@code silent}, the
+ * targets and LUNs that did not answer.
  */
 public final class AnsweringTargetsAdapter implements Adapter<AnsweringTargets> {
     private final BiFunction<String, String, Path> mountPoints;
 
-    /** @param mountPoints by group and volume, where it is mounted: CHAP secrets lie there */
+    /** @param mountPoints the mount point for a group and volume, below which the CHAP secrets are stored */
     public AnsweringTargetsAdapter(BiFunction<String, String, Path> mountPoints) {
         this.mountPoints = mountPoints;
     }
@@ -52,7 +53,7 @@ public final class AnsweringTargetsAdapter implements Adapter<AnsweringTargets> 
         return "".equals(facts.values().get("silent"));
     }
 
-    /** @throws HostException that names those that do not answer */
+    /** @throws HostException naming the targets that do not answer */
     @Override
     public void apply(AnsweringTargets resource, Call call) throws HostException {
         String silent = silent(resource, call);
@@ -62,7 +63,7 @@ public final class AnsweringTargetsAdapter implements Adapter<AnsweringTargets> 
         }
     }
 
-    /** Nothing to put back. */
+    /** A check changes nothing. */
     @Override
     public void revert(AnsweringTargets resource, Facts before, Call call) {}
 

@@ -18,8 +18,8 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.SecretFile;
 
 /**
- * CHAP secrets, each in a file that only root reads, on each volume that has a disk of its target. So a survivor has them with the
- * volume, and no config backup, event, plan or message does.
+ * Stores each CHAP secret in a root-only file on every volume that has a LUN of its target. Secrets thus fail over with
+ * the volume, and never appear in a config backup, event, plan or message.
  */
 public final class ChapSecrets {
     /** Less than 12 bytes can be guessed from one login (RFC 7143, 12.1.3); tgtd takes neither comma nor space. */
@@ -33,7 +33,11 @@ public final class ChapSecrets {
         return SECRET.matcher(secret).matches();
     }
 
-    /** The one line of a file. @throws HostException unless it can be one, and nobody else can read it */
+    /**
+     * Reads a secret from a one-line file.
+     *
+     * @throws HostException if the secret is invalid or the file is accessible to others
+     */
     public static String given(Path file) throws HostException {
         List<String> lines = SecretFile.lines(file);
         if (lines.size() != 1 || !SECRET.matcher(lines.get(0)).matches()) {
@@ -42,7 +46,7 @@ public final class ChapSecrets {
         return lines.get(0);
     }
 
-    /** @param mounts where volumes with disks of the user's target are mounted */
+    /** @param mounts the mount points of the volumes with LUNs of the user's target */
     static String of(String user, Collection<Path> mounts) throws HostException {
         for (Path mount : mounts) {
             Path file = mount.resolve(FOLDER).resolve(user);
@@ -54,12 +58,12 @@ public final class ChapSecrets {
                 + "; to set a new secret, run: sfo target set GROUP TARGET --chap-user NAME --chap-secret FILE");
     }
 
-    /** When this returns, it is on the disks below all of these. */
+    /** Stores the secret durably on each of the volumes. */
     static void keep(String user, String secret, Collection<Path> mounts) throws HostException {
         for (Path mount : mounts) {
             Path folder = mount.resolve(FOLDER);
             Path file = folder.resolve(user);
-            // a user's name begins with a letter or a digit
+            // No user name begins with a dot.
             Path fresh = folder.resolve(".new");
             try {
                 Files.createDirectories(folder);

@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * A session of an initiator with one target over one TCP connection (RFC 7143), without digests, as far as asking its disks
- * needs it. Its session identifier is random: a session that an initiator of that name has goes on beside it.
+ * A minimal iSCSI initiator (RFC 7143) for probing LUNs: one session, one TCP connection, no digests. The session ID is
+ * random, so it does not displace a real initiator with the same name.
  */
 final class Iscsi implements AutoCloseable {
     private static final int HEADER = 48;
@@ -27,26 +27,26 @@ final class Iscsi implements AutoCloseable {
 
     private static final int LOGIN = 0x43;
     private static final int LOGOUT = 0x46;
-    /** Stages of a login, and where one leads. */
+    /** Login stages and transitions. */
     private static final int SECURITY = 0;
 
     private static final int ON_TO_OPERATION = 0x81;
     private static final int OPERATION = 0x04;
-    private static final int ON_TO_WORK = 0x83;
+    private static final int ON_TO_FULL_FEATURE = 0x83;
     private static final int LOGIN_REPLY = 0x23;
     private static final int COMMAND = 0x01;
     private static final int REPLY = 0x21;
     private static final int DATA_IN = 0x25;
     private static final int REJECT = 0x3f;
-    /** Pings and notes of the target, which want no answer here. */
-    private static final int NOTHING = 0x20;
+    /** The opcodes of NOP-In and asynchronous messages, which are ignored. */
+    private static final int NOP_IN = 0x20;
 
-    private static final int NOTE = 0x32;
+    private static final int ASYNC_MESSAGE = 0x32;
 
     private static final int CHECK_CONDITION = 2;
     private static final int RESERVATION_CONFLICT = 0x18;
     private static final int UNIT_ATTENTION = 6;
-    /** A disk says once to each new session that it was switched on, or that others changed it. */
+    /** How many unit attentions to retry. A LUN reports a power-on or a change once to each new session. */
     private static final int ATTENTIONS = 5;
 
     private static final Map<Integer, String> REFUSALS = Map.of(
@@ -62,7 +62,7 @@ final class Iscsi implements AutoCloseable {
     private int status;
     private int task;
 
-    /** What the target said last. */
+    /** A protocol data unit from the target. */
     private record Pdu(ByteBuffer header, ByteBuffer data) {
         int kind() {
             return header.get(0) & 0x3f;
@@ -78,7 +78,7 @@ final class Iscsi implements AutoCloseable {
         }
     }
 
-    /** As whom it logs in where a target asks for that. */
+    /** The credentials for a target that requires CHAP. */
     record Chap(String user, String secret) {
         @Override
         public String toString() {
@@ -86,7 +86,11 @@ final class Iscsi implements AutoCloseable {
         }
     }
 
-    /** Connects and logs in. @throws IOException with what the target said against it */
+    /**
+     * Connects and logs in.
+     *
+     * @throws IOException with the target's reason for a refusal
+     */
     Iscsi(InetAddress server, int port, String initiator, String target, Optional<Chap> chap, int millis)
             throws IOException {
         this(server, port, millis);
@@ -112,7 +116,7 @@ final class Iscsi implements AutoCloseable {
         }
     }
 
-    /** It proposes them itself where nobody else does, and ends the login if it gets no answer. */
+    /** Login keys that LIO would otherwise propose itself, and then end the login for lack of an answer. */
     private static final String WANTED_BY_LIO = String.join(
             "\0",
             "MaxConnections=1",
@@ -129,7 +133,7 @@ final class Iscsi implements AutoCloseable {
             "");
 
     private void logIn(String initiator, String target, Optional<Chap> chap) throws IOException {
-        // random: two sessions with one qualifier would be one
+        // Sessions with the same qualifier would replace each other.
         int qualifier = ThreadLocalRandom.current().nextInt();
         String name = "InitiatorName=" + initiator + "\0TargetName=" + target + "\0SessionType=Normal\0";
         if (chap.isPresent()) {
@@ -142,28 +146,29 @@ final class Iscsi implements AutoCloseable {
                             + answer(asked, chap.get().secret()) + "\0");
             name = "";
         }
-        Pdu said = logIn(
+        Pdu response = logIn(
                 qualifier,
-                OPERATION | ON_TO_WORK,
+                OPERATION | ON_TO_FULL_FEATURE,
                 name + "HeaderDigest=None\0DataDigest=None\0MaxRecvDataSegmentLength=262144\0" + WANTED_BY_LIO);
-        if ((said.header().get(1) & 0x83) != 0x83) {
+        if ((response.header().get(1) & 0x83) != 0x83) {
             throw new IOException("the target requires an unsupported login negotiation");
         }
     }
 
     /** Logs in for discovery and out again, unless the target refuses that. */
     void discover() throws IOException {
-        Pdu said = exchange(
+        Pdu response = exchange(
                 ThreadLocalRandom.current().nextInt(),
-                OPERATION | ON_TO_WORK,
+                OPERATION | ON_TO_FULL_FEATURE,
                 "InitiatorName=iqn.2026-01.invalid.sfo:health\0SessionType=Discovery\0HeaderDigest=None\0DataDigest=None\0"
                         + "MaxRecvDataSegmentLength=262144\0DefaultTime2Wait=2\0DefaultTime2Retain=0\0ErrorRecoveryLevel=0\0");
-        if (said.header().getShort(36) == 0 && (said.header().get(1) & ON_TO_WORK) == ON_TO_WORK) {
+        if (response.header().getShort(36) == 0
+                && (response.header().get(1) & ON_TO_FULL_FEATURE) == ON_TO_FULL_FEATURE) {
             send(
                     header(LOGOUT, 0x80)
                             .putInt(16, 2)
                             .putInt(24, command)
-                            .putInt(28, said.header().getInt(24) + 1),
+                            .putInt(28, response.header().getInt(24) + 1),
                     new byte[0]);
             read();
         }
@@ -172,30 +177,31 @@ final class Iscsi implements AutoCloseable {
     private Pdu exchange(int qualifier, int stage, String keys) throws IOException {
         ByteBuffer request = header(LOGIN, stage);
         request.put(8, (byte) 0x80).putInt(9, qualifier).put(13, (byte) 1);
-        // of all steps: the first task
+        // Every login step uses task tag 1.
         request.putInt(16, 1).putInt(24, command).putInt(28, status);
         send(request, keys.getBytes(StandardCharsets.UTF_8));
-        Pdu said = read();
-        if (said.kind() != LOGIN_REPLY) {
-            throw new IOException(String.format("unexpected login response: opcode 0x%02x", said.kind()));
+        Pdu response = read();
+        if (response.kind() != LOGIN_REPLY) {
+            throw new IOException(String.format("unexpected login response: opcode 0x%02x", response.kind()));
         }
-        return said;
+        return response;
     }
 
     /** A step of the login. */
     private Pdu logIn(int qualifier, int stage, String keys) throws IOException {
-        Pdu said = exchange(qualifier, stage, keys);
-        int refusal = said.header().getShort(36);
+        Pdu response = exchange(qualifier, stage, keys);
+        int refusal = response.header().getShort(36);
         if (refusal != 0) {
             throw new IOException(REFUSALS.getOrDefault(refusal, String.format("login status 0x%04x", refusal)));
         }
-        status = said.header().getInt(24) + 1;
-        return said;
+        status = response.header().getInt(24) + 1;
+        return response;
     }
 
-    private static Map<String, String> keys(Pdu said) {
+    private static Map<String, String> keys(Pdu response) {
         Map<String, String> keys = new HashMap<>();
-        for (String pair : StandardCharsets.UTF_8.decode(said.data()).toString().split("\0")) {
+        for (String pair :
+                StandardCharsets.UTF_8.decode(response.data()).toString().split("\0")) {
             int equals = pair.indexOf('=');
             if (equals > 0) {
                 keys.put(pair.substring(0, equals), pair.substring(equals + 1));
@@ -204,7 +210,7 @@ final class Iscsi implements AutoCloseable {
         return keys;
     }
 
-    /** To a challenge (RFC 1994): MD5 is what every initiator and target has. */
+    /** Computes the CHAP response (RFC 1994) with MD5, which every target supports. */
     private static String answer(Map<String, String> asked, String secret) throws IOException {
         try {
             String challenge = asked.getOrDefault("CHAP_C", "").replaceFirst("^0[xX]", "");
@@ -224,23 +230,23 @@ final class Iscsi implements AutoCloseable {
             throw new IOException("truncated serial number");
         }
         int length = Math.min(page[3] & 0xff, page.length - 4);
-        // some end it with a zero byte
+        // Some targets append a zero byte.
         return new String(page, 4, length, StandardCharsets.US_ASCII)
                 .replace('\0', ' ')
                 .strip();
     }
 
-    /** Its size in bytes. */
+    /** The LUN's size in bytes. */
     long bytes(int lun) throws IOException {
-        byte[] said = command(lun, 32, 0x9e, 0x10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 32, 0, 0);
-        if (said.length < 12) {
+        byte[] response = command(lun, 32, 0x9e, 0x10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 32, 0, 0);
+        if (response.length < 12) {
             throw new IOException("truncated capacity data");
         }
-        ByteBuffer size = ByteBuffer.wrap(said);
+        ByteBuffer size = ByteBuffer.wrap(response);
         return (size.getLong() + 1) * size.getInt();
     }
 
-    /** The first block: what is below the disk can be read. */
+    /** Reads the first block, which shows that the backing file is readable. */
     byte[] firstBlock(int lun) throws IOException {
         return command(lun, 512, 0x28, 0, 0, 0, 0, 0, 0, 0, 1, 0);
     }
@@ -254,7 +260,7 @@ final class Iscsi implements AutoCloseable {
         return ByteBuffer.wrap(keys).getInt(4) / 8;
     }
 
-    /** @param length of what is expected at most */
+    /** @param length the most bytes to expect */
     private byte[] command(int lun, int length, int... block) throws IOException {
         for (int i = 0; ; i++) {
             send(lun, length, block);
@@ -267,7 +273,7 @@ final class Iscsi implements AutoCloseable {
             if (outcome == RESERVATION_CONFLICT) {
                 throw new Reserved();
             }
-            // sense data, after its length: key, and what more there is to say
+            // The sense data follows a two-byte length, and holds the sense key and additional sense code.
             ByteBuffer sense = end.data();
             int key = outcome == CHECK_CONDITION && sense.limit() > 15 ? sense.get(4) & 0xf : 0;
             if (key != UNIT_ATTENTION || i == ATTENTIONS) {
@@ -289,32 +295,32 @@ final class Iscsi implements AutoCloseable {
         send(request, new byte[0]);
     }
 
-    /** Reads until the command has ended; what came of it is before the buffer's position. */
+    /** Reads the command's data into the buffer, and returns its final PDU. */
     private Pdu transfer(ByteBuffer data) throws IOException {
         while (true) {
-            Pdu said = read();
-            if (said.kind() == NOTHING || said.kind() == NOTE) {
+            Pdu response = read();
+            if (response.kind() == NOP_IN || response.kind() == ASYNC_MESSAGE) {
                 continue;
             }
-            if (said.kind() == REJECT) {
-                throw new IOException(
-                        "the target rejected a command, reason " + said.header().get(2));
+            if (response.kind() == REJECT) {
+                throw new IOException("the target rejected a command, reason "
+                        + response.header().get(2));
             }
-            if ((said.kind() != REPLY && said.kind() != DATA_IN)
-                    || said.header().getInt(16) != task) {
-                throw new IOException(String.format("unexpected command response: opcode 0x%02x", said.kind()));
+            if ((response.kind() != REPLY && response.kind() != DATA_IN)
+                    || response.header().getInt(16) != task) {
+                throw new IOException(String.format("unexpected command response: opcode 0x%02x", response.kind()));
             }
-            boolean ends = said.kind() == REPLY || (said.header().get(1) & 1) != 0;
-            if (said.kind() == DATA_IN) {
-                int offset = said.header().getInt(40);
-                if (offset < 0 || offset + said.data().limit() > data.capacity()) {
+            boolean ends = response.kind() == REPLY || (response.header().get(1) & 1) != 0;
+            if (response.kind() == DATA_IN) {
+                int offset = response.header().getInt(40);
+                if (offset < 0 || offset + response.data().limit() > data.capacity()) {
                     throw new IOException("the target sent more data than requested");
                 }
-                data.position(offset).put(said.data());
+                data.position(offset).put(response.data());
             }
             if (ends) {
-                status = said.header().getInt(24) + 1;
-                return said;
+                status = response.header().getInt(24) + 1;
+                return response;
             }
         }
     }

@@ -14,7 +14,7 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 
-/** Asks each disk of a group's targets as an initiator inside the group host: logs in, reads its serial, size and first block. */
+/** Probes each LUN from the group's network namespace: logs in, and reads its serial number, size and first block. */
 public final class IscsiProbe {
     private static final int PATIENCE = 2000;
 
@@ -28,7 +28,7 @@ public final class IscsiProbe {
     }
 
     /**
-     * What was said instead, by a target's name, or its name and LUN; nothing for those that answer.
+     * The error of each target or LUN that does not answer, by name.
      *
      * @param secrets of the CHAP users, by target
      */

@@ -23,15 +23,15 @@ import sfo.protocol.plan.Resource.IscsiServer;
 
 /**
  * The group's own tgtd. LUNs are opened for synchronous writes, so an acknowledged write is on both replicas whether
- * the initiator flushes or not, although tgtd reports a write cache. Targets change on the running server;
- * initiators of others notice nothing. Nothing is kept beside the server: what it serves is what it says.
- * Facts: {@code running} (yes or broken), {@code targets} as it says itself, with the sizes of their files.
+ * the initiator flushes or not, although tgtd reports a write cache. Targets change on the running server; initiators
+ * of other targets are not affected. All state is read from the server. Facts: {@code running} (yes or broken),
+ * {@code targets} as tgtd reports them, with the sizes of their files.
  */
 public final class IscsiServerAdapter implements Adapter<IscsiServer> {
     static final int PORT = 3260;
-    /** Of each disk, for requests at once; the default of 16 makes 1,600 threads of 100 LUNs. */
+    /** I/O threads per LUN. The default of 16 would mean 1,600 threads for 100 LUNs. */
     private static final String THREADS = "8";
-    /** It ignores the wish to end while it has targets, and holds nothing that is not on the volume. */
+    /** tgtd ignores SIGTERM while it has targets. It has no unwritten data, so it can be killed at once. */
     private static final Duration GRACE = Duration.ZERO;
 
     private final GroupServers servers;
@@ -108,7 +108,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         }
     }
 
-    /** The server runs with these targets: changed in place if it can be, started anew otherwise. */
+    /** Makes the server serve these targets, by reconfiguring it if possible and otherwise by restarting it. */
     private void make(IscsiServer resource, List<ServedTarget> wanted, Call call) throws HostException {
         Server server = server(resource);
         TgtControl control = control(server);
@@ -129,7 +129,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
 
     private void start(Server server, TgtControl control, List<Path> seen, Call call) throws HostException {
         servers.stop(server, GRACE, call);
-        // a socket of its own: another tgtd, of the host or of another group, is not disturbed and can't be met by it
+        // A private control socket keeps this tgtd apart from those of the host and of other groups.
         String socket = "TGT_IPC_SOCKET=" + server.file("control");
         List<String> command = new ArrayList<>(List.of("env", socket));
         command.addAll(Preload.prepare(servers, server, List.of(Preload.BATCH_WRITE_SAME)));
@@ -170,7 +170,10 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         }
     }
 
-    /** Nobody may come while its user changes: without any, everybody could. tgtd mixes up two at a time. */
+    /**
+     * Blocks all logins while the CHAP user changes. A target without a user admits everyone, and tgtd confuses two
+     * users on one target.
+     */
     private static ServedTarget closed(TgtControl control, ServedTarget target, String shown, Call call)
             throws HostException {
         for (String who : target.access()) {
@@ -187,7 +190,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         return one.id() == other.id() && one.iqn().equals(other.iqn());
     }
 
-    /** Who may come is said last: nobody meets a target without all of its disks. */
+    /** Grants access last, so that no initiator sees a target with missing LUNs. */
     private static void change(TgtControl control, ServedTarget from, ServedTarget to, List<Path> mounts, Call call)
             throws HostException {
         int id = to.id();
@@ -221,7 +224,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         }
     }
 
-    /** By which initiators know a disk again; the same on every appliance. */
+    /** The SCSI identity by which initiators recognise a LUN. It is the same on every appliance. */
     private static String identity(Disk disk) {
         return "vendor_id=SFO,product_id=MIRRORED,scsi_id=" + disk.serial() + ",scsi_sn=" + disk.serial();
     }

@@ -19,10 +19,10 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IscsiServer;
 
 /**
- * A group's targets in LIO, the kernel's iSCSI server, which listens for them in the group host alone. Disks are written through,
- * and say that they have no write cache. No process runs for them. A target whose initiators or user change
- * is made anew, and they log in again; disks of others come and go while they are used.
- * Facts: {@code running} (yes, or broken if initiators do not reach each target), {@code targets} as the kernel has them.
+ * Serves a group's targets with LIO, the kernel's iSCSI server, in the group's network namespace. LUNs are
+ * write-through and report no write cache. Changing a target's initiators or CHAP user recreates it, so initiators log
+ * in again; LUNs are added and removed online. Facts: {@code running} (yes, or broken if a target is unreachable),
+ * {@code targets} as the kernel reports them.
  */
 public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
     private final LioModules modules;
@@ -31,7 +31,7 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
         this.modules = modules;
     }
 
-    /** Targets of that group whose names the kernel has given to others, each with what frees it. */
+    /** The group's targets whose IQNs are already in use in the kernel, each with a remedy. */
     public List<Lack> taken(String group, List<IscsiTarget> targets, Call call) throws HostException {
         List<String> names = targets.stream().map(IscsiTarget::iqn).toList();
         return Namespace.OWN.call(() -> new LioTargets(group).taken(names), call);
@@ -152,7 +152,7 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
         }
     }
 
-    /** On a thread that is given up if a disk hangs; in the group host, where there is one. */
+    /** Runs the work in the group's network namespace if it exists, on a thread that is abandoned if a disk hangs. */
     private static Facts in(IscsiServer resource, Call call, Callable<Facts> work) throws HostException {
         boolean there = Files.exists(GroupServers.namespace(resource.group()));
         return (there ? Namespace.of(resource.group()) : Namespace.OWN).call(work, call);

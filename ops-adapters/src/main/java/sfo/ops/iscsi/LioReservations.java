@@ -26,7 +26,7 @@ final class LioReservations {
             Pattern.compile("PR_REG_START: \\d+\n(.*?)PR_REG_END: \\d+", Pattern.DOTALL);
     private static final Pattern INITIATOR = Pattern.compile("^initiator_node=([^/\n]+)$", Pattern.MULTILINE);
 
-    /** By serial number. */
+    /** The reservation file of each LUN, by serial number. */
     private final Map<String, Path> files = new HashMap<>();
 
     LioReservations(IscsiServer server) {

@@ -26,18 +26,18 @@ import sfo.ops.api.Lack;
 import sfo.ops.iscsi.ServedTarget.Disk;
 
 /**
- * A group's targets in configfs, where LIO, the kernel's iSCSI server, has them: folders that are made and removed, and links. Each is
- * known as the group's by its alias; those that the host serves by itself are not touched. Everything here may wait for
- * the kernel, and that for disks. A portal is made in the network namespace of the thread that makes it.
+ * Configures a group's targets in LIO, the kernel's iSCSI server, through configfs. A target's alias marks it as the
+ * group's; the host's own targets are never touched. Any method may block on a hung disk. A portal is created in the
+ * calling thread's network namespace.
  */
 final class LioTargets {
-    /** Those of every kernel, as their documentation has them: Documentation/target, {@code targetcli} makes the same. */
+    /** The standard layout of the kernel's Documentation/target, which {@code targetcli} also uses. */
     static final Path ROOT = Path.of("/sys/kernel/config/target");
 
     private static final Path TARGETS = ROOT.resolve("iscsi");
     private static final String ALIAS = "simple-failover ";
     private static final String EVERYONE = "ALL";
-    /** What {@code info} of a disk says: its mode is O_DSYNC, and it has no write cache, unless told otherwise. */
+    /** Parses a backstore's {@code info}. By default, its mode is O_DSYNC and it has no write cache. */
     private static final Pattern INFO = Pattern.compile("File: (.*?)\\s+Size: (\\d+)\\s+Mode: (\\S+)");
 
     private final String group;
@@ -47,11 +47,11 @@ final class LioTargets {
         this.group = group;
         CRC32 sum = new CRC32();
         sum.update(group.getBytes(StandardCharsets.UTF_8));
-        // the host's own begin with 0
+        // A high number avoids the host's own backstores, which count from 0.
         this.disks = ROOT.resolve("core/fileio_" + (sum.getValue() | 1L << 31));
     }
 
-    /** All of them that are there, whatever they lack. */
+    /** All of the group's targets, including incomplete ones. */
     List<ServedTarget> all() throws HostException {
         List<ServedTarget> all = new ArrayList<>();
         for (Path target : folders(TARGETS)) {
@@ -64,22 +64,22 @@ final class LioTargets {
     }
 
     private ServedTarget read(Path target, int id) throws HostException {
-        Path door = target.resolve("tpgt_1");
+        Path portalGroup = target.resolve("tpgt_1");
         SortedMap<Integer, Disk> served = new TreeMap<>();
-        for (Path lun : folders(door.resolve("lun"))) {
+        for (Path lun : folders(portalGroup.resolve("lun"))) {
             for (Path disk : links(lun)) {
                 served.put(number(lun), disk(disk));
             }
         }
         SortedSet<String> access = new TreeSet<>();
-        if (read(door.resolve("attrib/generate_node_acls")).equals("1")) {
+        if (read(portalGroup.resolve("attrib/generate_node_acls")).equals("1")) {
             access.add(EVERYONE);
         } else {
-            folders(door.resolve("acls")).forEach(who -> access.add(name(who)));
+            folders(portalGroup.resolve("acls")).forEach(who -> access.add(name(who)));
         }
         SortedSet<String> accounts = new TreeSet<>();
-        if (read(door.resolve("attrib/authentication")).equals("1")) {
-            accounts.add(read(door.resolve("auth/userid")));
+        if (read(portalGroup.resolve("attrib/authentication")).equals("1")) {
+            accounts.add(read(portalGroup.resolve("auth/userid")));
         }
         return new ServedTarget(id, name(target), served, access, accounts);
     }
@@ -99,19 +99,19 @@ final class LioTargets {
         return shown.substring(shown.indexOf(':') + 1).strip();
     }
 
-    /** Whether there is no more of it than what {@link #make} makes before it says whose it is. */
+    /** Whether the target has only what {@link #make} creates before it sets the alias. */
     boolean isUnfinished(String iqn) throws HostException {
-        Path door = TARGETS.resolve(iqn).resolve("tpgt_1");
+        Path portalGroup = TARGETS.resolve(iqn).resolve("tpgt_1");
         for (String part : List.of("np", "lun", "acls")) {
-            if (!folders(door.resolve(part)).isEmpty()) {
+            if (!folders(portalGroup.resolve(part)).isEmpty()) {
                 return false;
             }
         }
         return folders(TARGETS.resolve(iqn)).stream()
-                .allMatch(folder -> folder.equals(door) || !name(folder).startsWith("tpgt_"));
+                .allMatch(folder -> folder.equals(portalGroup) || !name(folder).startsWith("tpgt_"));
     }
 
-    /** Those of these names that the host has for itself, or for another group: a kernel has each but once. */
+    /** Reports the IQNs that the host or another group already uses. An IQN is unique within a kernel. */
     List<Lack> taken(List<String> iqns) throws HostException {
         List<Lack> taken = new ArrayList<>();
         for (String iqn : iqns) {
@@ -140,42 +140,45 @@ final class LioTargets {
         return alias.startsWith(ALIAS + group + " ");
     }
 
-    /** Whether initiators reach it, and all of its disks, at each of these. */
+    /** Whether the target and all its LUNs are available on each of the portals. */
     boolean isOpen(ServedTarget target, Collection<String> portals) throws HostException {
-        Path door = TARGETS.resolve(target.iqn()).resolve("tpgt_1");
-        for (Path acl : folders(door.resolve("acls"))) {
+        Path portalGroup = TARGETS.resolve(target.iqn()).resolve("tpgt_1");
+        for (Path acl : folders(portalGroup.resolve("acls"))) {
             for (Integer lun : target.disks().keySet()) {
                 if (links(acl.resolve("lun_" + lun)).isEmpty()) {
                     return false;
                 }
             }
         }
-        return read(door.resolve("enable")).equals("1")
-                && folders(door.resolve("np")).stream()
+        return read(portalGroup.resolve("enable")).equals("1")
+                && folders(portalGroup.resolve("np")).stream()
                         .map(LioTargets::name)
                         .collect(Collectors.toSet())
                         .equals(Set.copyOf(portals));
     }
 
-    /** One whose name is not {@link #taken}. Opened last, so that nobody meets it without all of its disks. */
+    /**
+     * Creates a target whose name is not {@link #taken}. It is enabled last, so that no initiator sees it with missing
+     * LUNs.
+     */
     void make(
             ServedTarget target, Collection<String> portals, Map<String, String> secrets, LioReservations reservations)
             throws HostException {
         Path folder = TARGETS.resolve(target.iqn());
-        Path door = folder.resolve("tpgt_1");
+        Path portalGroup = folder.resolve("tpgt_1");
         remove(target.iqn());
         folder(TARGETS);
         folder(folder);
-        folder(door);
-        write(door.resolve("param/TargetAlias"), ALIAS + group + " " + target.id());
+        folder(portalGroup);
+        write(portalGroup.resolve("param/TargetAlias"), ALIAS + group + " " + target.id());
         change(new ServedTarget(target.id(), target.iqn()), target, reservations);
         boolean everyone = target.access().contains(EVERYONE);
-        write(door.resolve("attrib/generate_node_acls"), everyone ? "1" : "0");
-        write(door.resolve("attrib/cache_dynamic_acls"), everyone ? "1" : "0");
-        write(door.resolve("attrib/demo_mode_write_protect"), "0");
-        write(door.resolve("attrib/authentication"), target.accounts().isEmpty() ? "0" : "1");
+        write(portalGroup.resolve("attrib/generate_node_acls"), everyone ? "1" : "0");
+        write(portalGroup.resolve("attrib/cache_dynamic_acls"), everyone ? "1" : "0");
+        write(portalGroup.resolve("attrib/demo_mode_write_protect"), "0");
+        write(portalGroup.resolve("attrib/authentication"), target.accounts().isEmpty() ? "0" : "1");
         for (String user : target.accounts()) {
-            account(door, user, secrets);
+            account(portalGroup, user, secrets);
         }
         SortedSet<String> named = new TreeSet<>(target.access());
         if (everyone) {
@@ -184,19 +187,19 @@ final class LioTargets {
         }
         for (String who : named) {
             if (!who.equals(EVERYONE)) {
-                Path acl = folder(door.resolve("acls").resolve(who));
+                Path acl = folder(portalGroup.resolve("acls").resolve(who));
                 for (String user : target.accounts()) {
                     account(acl, user, secrets);
                 }
                 for (Integer lun : target.disks().keySet()) {
-                    admit(acl, door, lun);
+                    admit(acl, portalGroup, lun);
                 }
             }
         }
         for (String portal : portals) {
-            folder(door.resolve("np").resolve(portal));
+            folder(portalGroup.resolve("np").resolve(portal));
         }
-        write(door.resolve("enable"), "1");
+        write(portalGroup.resolve("enable"), "1");
     }
 
     private static void account(Path of, String user, Map<String, String> secrets) throws HostException {
@@ -204,16 +207,16 @@ final class LioTargets {
         write(of.resolve("auth/password"), secrets.getOrDefault(user, ""));
     }
 
-    private static void admit(Path acl, Path door, int lun) throws HostException {
-        link(folder(acl.resolve("lun_" + lun)), door.resolve("lun/lun_" + lun));
+    private static void admit(Path acl, Path portalGroup, int lun) throws HostException {
+        link(folder(acl.resolve("lun_" + lun)), portalGroup.resolve("lun/lun_" + lun));
     }
 
-    /** The disks of one that is there, while initiators use those that stay. */
+    /** Changes an existing target's LUNs without interrupting the unchanged ones. */
     void change(ServedTarget from, ServedTarget to, LioReservations reservations) throws HostException {
-        Path door = TARGETS.resolve(to.iqn()).resolve("tpgt_1");
+        Path portalGroup = TARGETS.resolve(to.iqn()).resolve("tpgt_1");
         for (Map.Entry<Integer, Disk> entry : from.disks().entrySet()) {
             if (!entry.getValue().equals(to.disks().get(entry.getKey()))) {
-                removeLun(door, door.resolve("lun/lun_" + entry.getKey()));
+                removeLun(portalGroup, portalGroup.resolve("lun/lun_" + entry.getKey()));
                 removeDisk(disks.resolve(disk(to.id(), entry.getKey())));
             }
         }
@@ -221,7 +224,7 @@ final class LioTargets {
             Disk disk = entry.getValue();
             if (!disk.equals(from.disks().get(entry.getKey()))) {
                 Path made = disks.resolve(disk(to.id(), entry.getKey()));
-                delete(made); // of a target that was cut off
+                delete(made); // Left by an interrupted attempt.
                 folder(disks);
                 folder(made);
                 write(made.resolve("control"), "fd_dev_name=" + disk.path() + ",fd_dev_size=" + disk.bytes());
@@ -236,9 +239,9 @@ final class LioTargets {
                 for (String registration : reservations.registrations(disk.serial())) {
                     write(made.resolve("pr/res_aptpl_metadata"), registration);
                 }
-                link(folder(door.resolve("lun/lun_" + entry.getKey())), made);
-                for (Path acl : folders(door.resolve("acls"))) {
-                    admit(acl, door, entry.getKey());
+                link(folder(portalGroup.resolve("lun/lun_" + entry.getKey())), made);
+                for (Path acl : folders(portalGroup.resolve("acls"))) {
+                    admit(acl, portalGroup, entry.getKey());
                 }
             }
         }
@@ -248,35 +251,35 @@ final class LioTargets {
         return target + "-" + lun;
     }
 
-    /** With its sessions; its disks are left, see {@link #removeDisks}. */
+    /** Removes a target and its sessions. Its backstores are left for {@link #removeDisks}. */
     void remove(String iqn) throws HostException {
-        Path door = TARGETS.resolve(iqn).resolve("tpgt_1");
-        if (Files.isDirectory(door)) {
-            if (read(door.resolve("enable")).equals("1")) {
-                write(door.resolve("enable"), "0");
+        Path portalGroup = TARGETS.resolve(iqn).resolve("tpgt_1");
+        if (Files.isDirectory(portalGroup)) {
+            if (read(portalGroup.resolve("enable")).equals("1")) {
+                write(portalGroup.resolve("enable"), "0");
             }
-            for (Path portal : folders(door.resolve("np"))) {
+            for (Path portal : folders(portalGroup.resolve("np"))) {
                 delete(portal);
             }
-            for (Path lun : folders(door.resolve("lun"))) {
-                removeLun(door, lun);
+            for (Path lun : folders(portalGroup.resolve("lun"))) {
+                removeLun(portalGroup, lun);
             }
-            for (Path acl : folders(door.resolve("acls"))) {
+            for (Path acl : folders(portalGroup.resolve("acls"))) {
                 delete(acl);
             }
-            delete(door);
+            delete(portalGroup);
         }
         delete(TARGETS.resolve(iqn));
     }
 
-    private static void removeLun(Path door, Path lun) throws HostException {
-        for (Path acl : folders(door.resolve("acls"))) {
+    private static void removeLun(Path portalGroup, Path lun) throws HostException {
+        for (Path acl : folders(portalGroup.resolve("acls"))) {
             unlink(acl.resolve(name(lun)));
         }
         unlink(lun);
     }
 
-    /** A folder with a link in it. */
+    /** Removes a directory and the links in it. */
     private static void unlink(Path folder) throws HostException {
         for (Path link : links(folder)) {
             delete(link);
@@ -284,12 +287,12 @@ final class LioTargets {
         delete(folder);
     }
 
-    /** Whether any holds a file open, also without a target. */
+    /** Whether any backstore still holds a file open, even without a target. */
     boolean hasDisks() throws HostException {
         return !folders(disks).isEmpty();
     }
 
-    /** Those of all targets but these: none of the volume's files stays open. */
+    /** Removes the backstores of all targets except these, which closes their files. */
     void removeDisks(Collection<Integer> but) throws HostException {
         for (Path disk : folders(disks)) {
             String name = name(disk);
@@ -334,13 +337,13 @@ final class LioTargets {
         }
     }
 
-    /** Without its last line break; empty if there is no such file. */
+    /** The trimmed content; empty if the file does not exist. */
     private static String read(Path file) throws HostException {
         try {
             return Files.readString(file).strip();
         } catch (IOException e) {
             if (!Files.exists(file)) {
-                return ""; // another group's may go at any time
+                return ""; // Another group may remove its target at any time.
             }
             throw new HostException("cannot read " + file + ": " + e, e);
         }
@@ -350,7 +353,7 @@ final class LioTargets {
         try {
             Files.writeString(file, value, StandardOpenOption.WRITE);
         } catch (IOException e) {
-            // not the value: it may be a secret
+            // Do not quote the value, which may be a secret.
             throw new HostException("the kernel iSCSI server rejected a write to " + file + ": " + e, e);
         }
     }

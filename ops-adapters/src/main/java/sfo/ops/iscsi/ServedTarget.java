@@ -23,9 +23,9 @@ import sfo.protocol.model.Lun;
 /**
  * A target as a server serves it on this host.
  *
- * @param disks by LUN
- * @param access who may log in, as the server's rules have it
- * @param accounts the CHAP users as one of which they have to
+ * @param disks by LUN number
+ * @param access the allowed initiators, in the server's syntax
+ * @param accounts the CHAP users that may log in
  */
 record ServedTarget(
         int id,
@@ -37,18 +37,18 @@ record ServedTarget(
         accounts = Objects.requireNonNullElseGet(accounts, TreeSet::new);
     }
 
-    /** One that has nothing yet. */
+    /** Creates an empty target. */
     ServedTarget(int id, String iqn) {
         this(id, iqn, new TreeMap<>(), new TreeSet<>(), new TreeSet<>());
     }
 
-    /** @param bytes the size of its file now; less than 0 if that is gone */
+    /** @param bytes the file's current size; negative if it is missing */
     record Disk(String path, String serial, boolean sync, long bytes) {}
 
     /** A connection of an initiator. */
     record Login(int target, long session, int connection) {}
 
-    /** The group host itself, from where each target is asked; nobody else comes from there. */
+    /** The loopback address of the group's network namespace, which only the agent's probe uses. */
     static final String INSIDE = "127.0.0.1";
 
     private static final String EVERYONE = "ALL";
@@ -79,7 +79,7 @@ record ServedTarget(
                 new TreeSet<>(target.chapUser().stream().toList()));
     }
 
-    /** The same target with that one's disks. */
+    /** A copy with the LUNs of {@code other}. */
     ServedTarget withDisksOf(ServedTarget other) {
         return new ServedTarget(id, iqn, other.disks, access, accounts);
     }
@@ -88,14 +88,14 @@ record ServedTarget(
         return targets.stream().mapToInt(target -> target.disks().size()).sum();
     }
 
-    /** The same text for the same targets, in whatever order. */
+    /** Serialises the targets in a canonical order. */
     static String text(List<ServedTarget> targets) {
         return Json.text(targets.stream()
                 .sorted(Comparator.comparingInt(ServedTarget::id))
                 .toList());
     }
 
-    /** @param text as {@link #text} says it, in a checkpoint */
+    /** @param text the result of {@link #text}, from a checkpoint */
     static List<ServedTarget> read(String text) throws HostException {
         try {
             return Json.MAPPER.readValue(text, new TypeReference<List<ServedTarget>>() {});
@@ -114,7 +114,7 @@ record ServedTarget(
         return Path.of(mount, lun.path());
     }
 
-    /** What tgtd says of all its targets, with the sizes of their files now. */
+    /** Parses tgtd's list of targets, and adds the current sizes of their files. */
     static List<ServedTarget> parse(String shown) throws HostException {
         List<ServedTarget> targets = new ArrayList<>();
         String section = "";
@@ -143,7 +143,7 @@ record ServedTarget(
     }
 
     private static void keep(List<ServedTarget> targets, Map<String, String> lun) throws HostException {
-        // LUN 0 is tgtd's own, and no disk
+        // LUN 0 is tgtd's controller, not a disk.
         if (lun.getOrDefault("Type", "").equals("disk")) {
             String path = lun.getOrDefault("Backing store path", "");
             Disk disk = new Disk(
@@ -172,7 +172,7 @@ record ServedTarget(
         });
     }
 
-    /** Who is logged in, as tgtd says it. */
+    /** Parses the connections from tgtd's list of targets. */
     static List<Login> logins(String shown) {
         List<Login> logins = new ArrayList<>();
         int target = 0;

@@ -18,12 +18,11 @@ import sfo.ops.api.HostException;
 import sfo.ops.server.RunFiles;
 
 /**
- * Tells a tgtd what {@code tgtadm} would, over its control socket: a connection each instead of a process each, which for
- * 100 LUNs would be hundreds. The frames are those of tgt 1.0.x, unchanged since 2011; a tgtd that has others refuses them or
- * ends the connection, and {@link #isReady} is not said.
+ * A client for tgtd's control socket. Running {@code tgtadm} instead would take hundreds of processes for 100 LUNs. The
+ * frame format is that of tgt 1.0.x, unchanged since 2011. With an incompatible tgtd, {@link #isReady} returns false.
  */
 final class TgtControl {
-    /** What a request is about, by the number that tgtd has for it. */
+    /** The kind of object that a request addresses, with tgtd's code for it. */
     private enum Mode {
         SYSTEM(0),
         TARGET(1),
@@ -53,7 +52,7 @@ final class TgtControl {
         }
     }
 
-    /** What a request names; 0 for what it does not, of which tgtd has none. */
+    /** The IDs that a request addresses; 0 where one does not apply. */
     private record Subject(int target, long session, int connection, int lun) {
         @Override
         public String toString() {
@@ -74,7 +73,7 @@ final class TgtControl {
         this.socket = socket;
     }
 
-    /** Whether a tgtd answers here that understands this and serves iSCSI. */
+    /** Whether a compatible tgtd is running and ready to serve iSCSI. */
     boolean isReady(Call call) {
         try {
             return ask(Mode.SYSTEM, Act.SHOW, new Subject(0, 0, 0, 0), "", call).contains("State: ready");
@@ -83,7 +82,7 @@ final class TgtControl {
         }
     }
 
-    /** All targets, in tgtd's words: see {@link ServedTarget#parse}. */
+    /** Lists all targets, in the format that {@link ServedTarget#parse} reads. */
     String targets(Call call) throws HostException {
         return ask(Mode.TARGET, Act.SHOW, new Subject(EVERY, 0, 0, 0), "", call);
     }
@@ -92,7 +91,9 @@ final class TgtControl {
         ask(Mode.TARGET, Act.NEW, new Subject(id, 0, 0, 0), "targetname=" + iqn, call);
     }
 
-    /** With its sessions. tgtd refuses while a LUN has a command in progress, so this waits for those. */
+    /**
+     * Deletes a target and its sessions. tgtd refuses while a LUN has a command in progress, so this waits for those.
+     */
     void deleteTarget(int id, Call call) throws HostException {
         Call patience = call.atMost(Duration.ofSeconds(5));
         while (true) {
@@ -135,7 +136,7 @@ final class TgtControl {
         ask(Mode.TARGET, Act.UNBIND, new Subject(target, 0, 0, 0), who(who), call);
     }
 
-    /** A CHAP user, whom each target has to be told of; in the place of one of that name. */
+    /** Creates or replaces a CHAP user, which must then be bound to its target. */
     void newAccount(String user, String secret, Call call) throws HostException {
         Subject none = new Subject(0, 0, 0, 0);
         if (ask(Mode.ACCOUNT, Act.SHOW, none, "", call)
@@ -147,17 +148,17 @@ final class TgtControl {
         ask(Mode.ACCOUNT, Act.NEW, none, "user=" + user + ",password=" + secret, "user=" + user, call);
     }
 
-    /** Of all targets. */
+    /** Deletes a CHAP user from all targets. */
     void deleteAccount(String user, Call call) throws HostException {
         ask(Mode.ACCOUNT, Act.DELETE, new Subject(0, 0, 0, 0), "user=" + user, call);
     }
 
-    /** From now on initiators have to log in as one of the target's users. */
+    /** Binds a CHAP user to the target, which then requires authentication. */
     void bindAccount(int target, String user, Call call) throws HostException {
         ask(Mode.ACCOUNT, Act.BIND, new Subject(target, 0, 0, 0), "user=" + user, call);
     }
 
-    /** The initiator logs in again if it still may. */
+    /** Closes a connection. The initiator logs in again if it is still allowed to. */
     void disconnect(int target, long session, int connection, Call call) throws HostException {
         ask(Mode.CONNECTION, Act.DELETE, new Subject(target, session, connection, 0), "", call);
     }
@@ -171,7 +172,7 @@ final class TgtControl {
         return ask(mode, act, subject, parameters, parameters, call);
     }
 
-    /** @param shown of the parameters, in an error */
+    /** @param shown the parameters without secrets, for error messages */
     private String ask(Mode mode, Act act, Subject subject, String parameters, String shown, Call call)
             throws HostException {
         String what = (act + " " + mode).toLowerCase(Locale.ROOT) + " " + subject + " " + shown;
@@ -215,7 +216,7 @@ final class TgtControl {
                 .putLong(80, subject.session())
                 .putLong(88, subject.lun())
                 .putInt(96, subject.connection())
-                // force: also what is in use
+                // The force flag, which also deletes objects that are in use.
                 .putInt(116, act == Act.DELETE ? 1 : 0);
         return frame.put(HEADER, text, 0, text.length).rewind();
     }

@@ -1,7 +1,6 @@
 /**
- * A group's own iSCSI server in its group host: targets made and changed on the running server, and an initiator of our own
- * that asks each LUN. Knows the adapters' contract, the protocol's plan, how servers run in a group host, and the network's
- * namespaces; nothing of the agent.
+ * Runs and reconfigures a group's iSCSI server in its network namespace, and probes each LUN with a built-in initiator.
+ * Depends on the adapter interfaces and the server and network packages, but not on the agent.
  */
 @NullMarked
 package sfo.ops.iscsi;

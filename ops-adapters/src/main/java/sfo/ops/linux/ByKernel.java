@@ -9,7 +9,7 @@ import sfo.ops.api.Lack;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** A server of which there are two kinds: a program of the group's own, and the kernel's for those who want that. */
+/** Dispatches to the kernel's server or to the user-space one, as the resource specifies. */
 record ByKernel<R extends Resource>(Predicate<R> wanted, Adapter<R> kernel, Adapter<R> program) implements Adapter<R> {
     private Adapter<R> of(R resource) {
         return wanted.test(resource) ? kernel : program;
@@ -20,7 +20,7 @@ record ByKernel<R extends Resource>(Predicate<R> wanted, Adapter<R> kernel, Adap
         return program.kind();
     }
 
-    /** Of the program; surveys say of the kernel's by itself what it lacks. */
+    /** Covers only the user-space server. Surveys list the kernel server's prerequisites separately. */
     @Override
     public List<Lack> lacks() {
         return program.lacks();

@@ -92,7 +92,7 @@ import sfo.protocol.plan.Resource;
 
 /** A Linux appliance. */
 public final class LinuxHost implements Host, AutoCloseable {
-    /** Below it, a folder per group with a folder per volume. */
+    /** Volumes are mounted below this directory, at {@code GROUP/VOLUME}. */
     private static final Path MOUNTS = Path.of("/srv/sfo");
 
     private final Exec exec = new Exec();
@@ -120,7 +120,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final HealthProbes health;
     private final Map<String, List<Adapter<? extends Resource>>> families = new TreeMap<>();
 
-    /** @param keys for what this process itself sends to other agents */
+    /** @param keys the TLS context for this process's own connections to other agents */
     public LinuxHost(Settings settings, Supplier<SSLContext> keys) {
         this.settings = settings;
         gate = new AddressGate(exec, Namespace.OWN, gateFile(settings));
@@ -308,7 +308,7 @@ public final class LinuxHost implements Host, AutoCloseable {
         return all;
     }
 
-    /** A way to serve that a group may choose. */
+    /** An optional back end or server that a group can select. */
     private record Choice(String name, String family, Supplier<List<Lack>> lacks) {}
 
     private Stream<Choice> choices() {

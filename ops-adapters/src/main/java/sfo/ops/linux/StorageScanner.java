@@ -63,7 +63,7 @@ public final class StorageScanner {
         this(exec, List.of(), mirrors);
     }
 
-    /** @param within the words before each command; none but in tests */
+    /** @param within a prefix for each command; empty except in tests */
     StorageScanner(Exec exec, List<String> within, Path mirrors) {
         this.exec = exec;
         this.within = within;
@@ -72,7 +72,8 @@ public final class StorageScanner {
 
     /** As {@link sfo.ops.api.Host#storage}. */
     public List<StorageView> list(Predicate<String> wanted, Call call) {
-        Call shorter = call.atMost(call.left().multipliedBy(3).dividedBy(4)); // which of them hangs is said in the rest
+        Call shorter =
+                call.atMost(call.left().multipliedBy(3).dividedBy(4)); // Leaves time to report which command hung.
         List<CompletableFuture<StorageView>> all = kinds.keySet().stream()
                 .filter(wanted)
                 .sorted()
@@ -124,13 +125,13 @@ public final class StorageScanner {
         return output.out().lines().toList();
     }
 
-    /** Those that are configured, up or not. */
+    /** The configured DRBD resources, whether or not they are up. */
     private List<FoundView> resources(Call call) throws HostException {
         List<String> names = lines(call, DRBD_UTILS, "drbdadm", "sh-resources");
         if (names.isEmpty()) {
             return List.of();
         }
-        // without the kernel's module nothing is up
+        // This fails without the kernel module, in which case no resource is up.
         Map<String, String> events = run(call, DRBD_UTILS, "drbdsetup", "events2", "--now", "--statistics")
                 .out()
                 .lines()
@@ -182,7 +183,7 @@ public final class StorageScanner {
         return matcher.find() ? Optional.of(matcher.group(1)) : Optional.empty();
     }
 
-    /** Those that can be written to and are in none of the others: not what was kept, nor snapshots of auto-snap. */
+    /** The writable subvolumes that are not nested in another one. This excludes split-brain copies and snapshots. */
     private List<FoundView> subvolumes(Call call) throws HostException {
         Map<String, List<Mounts.Mount>> pools = Mounts.all().stream()
                 .filter(mount -> mount.type().equals("btrfs"))
@@ -190,8 +191,7 @@ public final class StorageScanner {
         List<FoundView> found = new ArrayList<>();
         for (List<Mounts.Mount> pool : pools.values()) {
             String point = pool.get(0).point().toString();
-            Map<Object, Path> paths =
-                    new LinkedHashMap<>(); // by the number of its device: it may be mounted at several places
+            Map<Object, Path> paths = new LinkedHashMap<>(); // By device number, to merge repeated mounts.
             for (String line : lines(call, "btrfs-progs", "btrfs", "subvolume", "list", point)) {
                 call.check("listing subvolumes");
                 Matcher subvolume = SUBVOLUME.matcher(line);
@@ -208,7 +208,10 @@ public final class StorageScanner {
         return found;
     }
 
-    /** btrfs names it from the root of the file system, or from what is mounted: only a subvolume is one there. */
+    /**
+     * Resolves a listed subvolume. Its path is relative either to the file system's root or to the mount, so both are
+     * tried.
+     */
     private static void place(Mounts.Mount mount, String listed, Map<Object, Path> paths) {
         String root = mount.root().substring(1);
         String below = listed.startsWith(root + "/") ? listed.substring(root.length() + 1) : listed;
@@ -248,7 +251,7 @@ public final class StorageScanner {
         return found;
     }
 
-    /** Our own, by what was recorded last. */
+    /** The built-in mirror's volumes, according to their records. */
     private List<FoundView> mirrors(Call call) throws HostException {
         List<FoundView> found = new ArrayList<>();
         for (RecordFile file : RecordFile.all(mirrors)) {

@@ -14,14 +14,14 @@ import sfo.protocol.model.Domain;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Volume;
 
-/** What the programs that do the work say of their version. */
+/** Queries the versions of the external programs. */
 final class Versions {
     private static final Duration LIMIT = Duration.ofSeconds(5);
     private static final Pattern NUMBER = Pattern.compile("\\d+(\\.\\d+)+");
     private static final List<String> IP = List.of("ip", "-V");
     private static final List<String> TGT = List.of("tgtd", "--version");
     private static final List<String> KERNEL = List.of("uname", "-r");
-    /** By plugin; of DRBD it is the kernel's, while that is loaded. */
+    /** The version command of each plugin. DRBD reports the kernel module's version while that is loaded. */
     private static final Map<String, List<String>> ASKED = Map.ofEntries(
             Map.entry("PrimaryVolume", List.of("qemu-storage-daemon", "--version")),
             Map.entry("MirroredVolume", List.of("qemu-storage-daemon", "--version")),
@@ -51,7 +51,7 @@ final class Versions {
 
     private Versions() {}
 
-    /** Empty if there is no such program, or it says none. */
+    /** The plugin's version; empty if its program is missing or reports none. */
     static String of(PluginView plugin, Exec exec) {
         List<String> fence = plugin.family().equals("fence") ? List.of(plugin.name(), "--version") : List.of();
         List<String> asked = ASKED.getOrDefault(plugin.name(), fence);
@@ -60,7 +60,7 @@ final class Versions {
         }
         try {
             Exec.Output said = exec.run(Call.within(LIMIT), asked, "");
-            // some say it where others say errors
+            // Some programs print their version on standard error.
             Matcher number = NUMBER.matcher(said.ok() ? said.out() + said.err() : said.out());
             return number.find() ? number.group() : "";
         } catch (HostException saysNothing) {

@@ -207,9 +207,10 @@ public final class VolumeBackEnds implements Mirror {
     }
 
     /**
-     * The adapter of the volume that a resource is about.
+     * Dispatches to the adapter for the resource's kind of volume.
      *
-     * @param own what it lacks is said of all; of other kinds it is said where a volume needs them
+     * @param own the built-in mirror's adapter, whose prerequisites are always reported; those of other kinds are
+     *     reported only if a volume needs them
      */
     private record Each<R extends Resource>(
             Adapter<R> own, AsRunning<R> running, Function<R, Adapter<R>> of, Preparation<R> preparation)

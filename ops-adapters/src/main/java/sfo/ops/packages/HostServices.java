@@ -88,7 +88,7 @@ final class HostServices {
         }
     }
 
-    /** Stops and disables the servers of these packages, and returns their names. One failure does not spare the rest. */
+    /** Stops and disables the servers of these packages, and returns their names. Continues after a failure. */
     List<String> disable(Set<String> packages) throws HostException {
         List<String> disabled = new ArrayList<>();
         List<String> failures = new ArrayList<>();

@@ -41,7 +41,7 @@ import sfo.protocol.model.Names;
 public final class GroupServers {
     private static final Logger LOG = LoggerFactory.getLogger(GroupServers.class);
     private static final Path RUN = Path.of("/run");
-    /** Within which a server's command begins, or never does. */
+    /** The time limit for a server's command to start. */
     private static final Duration START = Duration.ofSeconds(10);
 
     private static final Duration EXTENSION = Duration.ofSeconds(30);
@@ -56,7 +56,7 @@ public final class GroupServers {
     /**
      * One server of one group.
      *
-     * @param folder what it keeps while it runs, below the agent's run folder; gone with it
+     * @param folder its runtime directory, which is removed when it stops
      * @param mark the source of its private {@code /run}, unique on this host
      */
     public record Server(String group, String kind, Path folder, String mark) {
@@ -71,12 +71,12 @@ public final class GroupServers {
 
     private final Exec exec;
     private final Path runDir;
-    /** Those whose end is told. */
+    /** The processes whose exit is reported to the listeners. */
     private final Set<ProcessHandle> watched = ConcurrentHashMap.newKeySet();
 
     private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
 
-    /** @param runDir the agent's folder for what does not outlive a boot; servers lie in {@code servers/GROUP/KIND} */
+    /** @param runDir the agent's run directory; each server uses {@code servers/GROUP/KIND} below it */
     public GroupServers(Exec exec, Path runDir) {
         this.exec = exec;
         this.runDir = runDir.toAbsolutePath().normalize();
@@ -90,12 +90,12 @@ public final class GroupServers {
         return new Server(group, kind, folder, "sfo-" + group + "-" + kind + "-" + where);
     }
 
-    /** The group's network namespace, by the name that {@code ip netns} knows it by. */
+    /** The path of the group's network namespace, as {@code ip netns} creates it. */
     public static Path namespace(String group) {
         return Path.of("/run/netns", "sfo-" + group);
     }
 
-    /** {@code command} as it runs inside the group host, with the host's own view of files: for clients that ask. */
+    /** Wraps a client command to run in the group's network namespace, with the host's mounts. */
     public static List<String> inside(String group, List<String> command) {
         List<String> argv = new ArrayList<>(List.of("nsenter", "--net=" + namespace(group)));
         argv.addAll(command);
@@ -103,8 +103,9 @@ public final class GroupServers {
     }
 
     /**
-     * Starts a server that will listen on a port; returns before it does. The kernel closes a process's sockets only after
-     * the process has left its view, so the port of a server that was just stopped can still accept connections.
+     * Starts a server that will listen on a port; returns before it does. The kernel closes a process's sockets only
+     * after the process has left its mount namespace, so the port of a server that was just stopped can still accept
+     * connections.
      */
     public void start(Server server, int port, List<String> command, List<Path> keep, Call call) throws HostException {
         requireNamespace(server);
@@ -125,8 +126,8 @@ public final class GroupServers {
     /**
      * Starts the server's command. Returns before it serves, but not before {@link #stop} can find its processes.
      *
-     * @param keep folders on volumes that it must see; mounts that lead to none of them are not in its view, so that the
-     *     server holds no volume of another group
+     * @param keep the directories that it must see; other mounts are hidden, so that it cannot keep another group's
+     *     volume busy
      */
     public void start(Server server, List<String> command, List<Path> keep, Call call) throws HostException {
         List<String> argv = inView(server, command, keep);
@@ -143,7 +144,7 @@ public final class GroupServers {
         }
     }
 
-    /** {@code command} as it runs in the group host and in a view of its own; see {@link #start}. */
+    /** Wraps a command to run in the group's network namespace and a private mount namespace; see {@link #start}. */
     public List<String> inView(Server server, List<String> command, List<Path> keep) throws HostException {
         requireNamespace(server);
         try {
@@ -154,7 +155,7 @@ public final class GroupServers {
         }
         List<String> argv = new ArrayList<>(inside(server.group(), List.of()));
         argv.addAll(List.of("unshare", "--mount", "--propagation", "slave", "/bin/sh"));
-        List<Path> keeps = keeps(server, keep);
+        List<Path> keeps = visibleDirectories(server, keep);
         RunFiles.write(server.file("mounts"), mounts(server, keeps));
         argv.addAll(List.of(
                 script("private-view.sh", server).toString(),
@@ -172,7 +173,10 @@ public final class GroupServers {
         }
     }
 
-    /** The mounts of its view as mount reads them, in their order: its own {@code /run} with what it keeps of the host's. */
+    /**
+     * The fstab for the server's mount namespace: a private {@code /run}, with the kept parts of the host's bound into
+     * it.
+     */
     private static String mounts(Server server, List<Path> keeps) {
         Path run = server.file("run");
         StringBuilder lines = new StringBuilder();
@@ -190,11 +194,11 @@ public final class GroupServers {
                 + " 0 0\n";
     }
 
-    /** The same under systemd: a unit of its own, so that stopping the agent's unit does not stop it. */
+    /** Wraps the command in a transient systemd unit, so that stopping the agent's unit does not stop the server. */
     static List<String> asUnit(Server server, List<String> argv, Path log) {
         List<String> unit = new ArrayList<>(List.of("systemd-run", "--quiet", "--collect", "--unit=" + server.unit()));
         unit.addAll(List.of("--property=StandardOutput=append:" + log, "--property=StandardError=append:" + log));
-        // by default no more than some thousands, and an iSCSI server has eight for each disk
+        // The default limit is a few thousand tasks, and tgtd needs eight for each LUN.
         unit.add("--property=TasksMax=infinity");
         // By default, systemd stops the whole server when the kernel kills one client's process for lack of memory.
         unit.add("--property=OOMPolicy=continue");
@@ -219,8 +223,8 @@ public final class GroupServers {
         return file;
     }
 
-    /** With the server's own folder; each once, without those that lie below another. */
-    private static List<Path> keeps(Server server, List<Path> keep) {
+    /** The directories to keep visible, including the server's own, without duplicates or nested ones. */
+    private static List<Path> visibleDirectories(Server server, List<Path> keep) {
         List<Path> all = Stream.concat(Stream.of(server.folder()), keep.stream())
                 .map(path -> path.toAbsolutePath().normalize())
                 .distinct()
@@ -232,8 +236,8 @@ public final class GroupServers {
     }
 
     /**
-     * {@code listener} is told the group when a server of it that was seen ends, within seconds, on a thread of its own.
-     * What a server does for one client may end at any time, and is not told.
+     * Calls {@code listener} with the group's name, on a separate thread, within seconds after a known server exits.
+     * The exit of a per-client child process is not reported.
      */
     public void whenEnded(Consumer<String> listener) {
         listeners.add(listener);
@@ -251,14 +255,14 @@ public final class GroupServers {
         }
     }
 
-    /** Every process of this server now, in no order; the end of the first of them is told from now on. */
+    /** The server's current processes, in no order. Also starts to watch for the server's exit. */
     public List<ProcessHandle> processes(Server server) throws HostException {
         List<ProcessHandle> found = found(server);
         watch(server, found);
         return found;
     }
 
-    /** Its programs that run, by name. */
+    /** The server's process IDs, by program name. */
     public Map<String, Long> programs(Server server) throws HostException {
         Map<String, Long> programs = new HashMap<>();
         for (ProcessHandle process : processes(server)) {
@@ -268,7 +272,7 @@ public final class GroupServers {
                                 .strip(),
                         process.pid());
             } catch (IOException ended) {
-                // it runs no more
+                // The process has exited.
             }
         }
         return programs;
@@ -291,15 +295,18 @@ public final class GroupServers {
         return found;
     }
 
-    /** Of its processes those that have not ended; one that nobody has reaped has. */
-    private static List<ProcessHandle> still(Server server, List<ProcessHandle> known) {
+    /** The known processes that are still running. Zombies do not count. */
+    private static List<ProcessHandle> stillRunning(Server server, List<ProcessHandle> known) {
         Map<Path, Boolean> views = new HashMap<>();
         return known.stream()
                 .filter(process -> process.isAlive() && isOf(server, Path.of("/proc/" + process.pid()), views))
                 .toList();
     }
 
-    /** By any of its threads that lives: the first one may be gone while others still hold files of the volume. */
+    /**
+     * Whether any thread of the process belongs to the server. The main thread may exit while others still hold files
+     * open.
+     */
     private static boolean isOf(Server server, Path process, Map<Path, Boolean> views) {
         if (isInView(server, process, views)) {
             return true;
@@ -322,7 +329,8 @@ public final class GroupServers {
     private static boolean isInView(Server server, Path task, Map<Path, Boolean> views) {
         try {
             Path view = Files.readSymbolicLink(task.resolve("ns/mnt"));
-            // who may be ended says so itself: the number of a view that has just gone is given to the next one
+            // Cache only negative results. Namespace IDs are reused, so check the marker of any process that may be
+            // killed.
             boolean marked = views.getOrDefault(view, true) && mounts(task).contains(" - tmpfs " + server.mark() + " ");
             views.putIfAbsent(view, marked);
             return marked;
@@ -331,14 +339,14 @@ public final class GroupServers {
         }
     }
 
-    /** Whether the server listens on a TCP port of the group host. */
+    /** Whether the server listens on a TCP port in the group's network namespace. */
     public boolean listens(Server server, int port) throws HostException {
         return listens(processes(server), port);
     }
 
-    /** Whether anything listens there in the network namespace that these processes share; no if they have ended. */
+    /** Whether anything listens on the port in these processes' network namespace; false if they have exited. */
     private static boolean listens(List<ProcessHandle> server, int port) {
-        // of one that lives: each look at the kernel's tables of connections takes a millisecond
+        // Check only one process, because reading the kernel's socket tables takes a millisecond.
         return server.stream()
                 .filter(ProcessHandle::isAlive)
                 .findFirst()
@@ -346,7 +354,7 @@ public final class GroupServers {
                 .isPresent();
     }
 
-    /** Whether anything listens there in the group host, also the kernel itself. */
+    /** Whether anything, including the kernel, listens on the port in the group's network namespace. */
     public boolean listens(String group, int port, Call call) throws HostException {
         return Namespace.of(group).call(() -> listens(Path.of("/proc/thread-self/net"), port), call);
     }
@@ -366,9 +374,9 @@ public final class GroupServers {
     }
 
     /**
-     * Waits until the server takes a connection of the group host's loopback.
+     * Waits until the server accepts a loopback connection.
      *
-     * @throws HostException with its last words if it ended, or the time ran out
+     * @throws HostException quoting its logs, if it exits or the time runs out
      */
     public void awaitListening(Server server, int port, Call call) throws HostException {
         Namespace.of(server.group())
@@ -378,7 +386,7 @@ public final class GroupServers {
                             return port;
                         },
                         call);
-        // not there: the thread that waits for an end would hold on to the namespace
+        // Watch from outside the namespace, because the waiting thread would keep it alive.
         watch(server, found(server));
     }
 
@@ -460,7 +468,7 @@ public final class GroupServers {
         return pid.matches("\\d+\n") && !isOf(server, Path.of("/proc", pid.strip()), new HashMap<>());
     }
 
-    /** Whether a connection is taken on this thread's loopback; where nobody listens it is refused at once. */
+    /** Whether a loopback connection succeeds in this thread's namespace. A closed port refuses it at once. */
     private static boolean connects(int port) {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) CONNECT.toMillis());
@@ -471,8 +479,8 @@ public final class GroupServers {
     }
 
     /**
-     * Of {@code folders}, those that the running server does not see as this host has them now, because something was
-     * mounted there (or mounted anew) after its start and the host does not pass mounts on.
+     * The directories whose current mounts the running server cannot see, because they were mounted after it started
+     * and the host does not propagate mounts.
      */
     public List<Path> hiddenFrom(Server server, List<Path> folders) throws HostException {
         List<ProcessHandle> processes = processes(server);
@@ -495,7 +503,7 @@ public final class GroupServers {
      * @param grace how long they may take to end by themselves before they are killed
      */
     public void stop(Server server, Duration grace, Call call) throws HostException {
-        // A command that ran in the view to its end, such as a domain join, has no output log.
+        // A command that ran to completion in the namespace, such as a domain join, has no output log.
         if (hasExited(server) && Files.exists(server.file("output.log"))) {
             LOG.warn("{} had exited: {}", server.unit(), ServerLogs.quote(server.folder()));
         }
@@ -508,7 +516,7 @@ public final class GroupServers {
                 left.forEach(ProcessHandle::destroyForcibly);
             }
             RunFiles.pause();
-            left = still(server, left);
+            left = stillRunning(server, left);
             if (left.isEmpty()) {
                 left = processes(server);
             }
@@ -516,7 +524,7 @@ public final class GroupServers {
         RunFiles.delete(server.folder());
     }
 
-    /** Names of folders may be no text. */
+    /** Decodes leniently, because directory names need not be valid UTF-8. */
     private static String mounts(Path process) throws IOException {
         return new String(Files.readAllBytes(process.resolve("mountinfo")), StandardCharsets.UTF_8);
     }

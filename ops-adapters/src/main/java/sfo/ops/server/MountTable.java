@@ -7,8 +7,8 @@ public final class MountTable {
     private MountTable() {}
 
     /**
-     * Which file of which file system a path is, {@code "7:0 /data"}: the same for two views exactly if they see the same
-     * there. Of several mounts at one place the last counts.
+     * Identifies a path by its device and its location within that file system, such as {@code "7:0 /data"}, so that
+     * two mount namespaces can be compared. Of stacked mounts, the topmost counts.
      */
     static String at(String mountinfo, Path path) {
         String found = "";

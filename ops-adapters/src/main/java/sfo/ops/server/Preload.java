@@ -25,7 +25,7 @@ public enum Preload {
         this.file = file;
     }
 
-    /** Unpacks the libraries for a server that is stopped, and returns the words to put before its command. */
+    /** Unpacks the libraries for a server that is stopped, and returns the arguments to put before its command. */
     public static List<String> prepare(GroupServers servers, Server server, List<Preload> libraries)
             throws HostException {
         Path script = servers.script("preload.sh", server);

@@ -30,7 +30,7 @@ public final class RunFiles {
         }
     }
 
-    /** Its text, whatever bytes a server may have logged; empty if there is no such file. */
+    /** Reads a file, tolerating invalid UTF-8; empty if it does not exist. */
     public static String read(Path file) throws HostException {
         try {
             return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
@@ -74,7 +74,7 @@ public final class RunFiles {
         }
     }
 
-    /** A few milliseconds between two looks. */
+    /** Sleeps for a few milliseconds between polls. */
     public static void pause() throws HostException {
         pause(Duration.ofMillis(4));
     }

@@ -30,8 +30,8 @@ public final class ShareDirectories {
     }
 
     /**
-     * Makes sure that each folder is there. Only the default one is made, since no other can be missing by right: a
-     * missing folder means that a volume is not what it should be, and an empty share in its place would hide that.
+     * Checks that each share's directory exists. Only the default directory is created: any other missing directory
+     * indicates a problem with the volume, which an empty share would hide.
      */
     public static void require(List<Share> shares, Map<String, String> mounts) throws HostException {
         for (Share share : shares) {
@@ -52,7 +52,7 @@ public final class ShareDirectories {
         }
     }
 
-    /** @throws HostException if two shares have one name (letters' case aside) or one id */
+    /** @throws HostException if two shares have the same ID, or the same name ignoring case */
     public static void distinct(List<Share> shares) throws HostException {
         Map<String, Share> names = new HashMap<>();
         Map<Integer, Share> ids = new HashMap<>();
@@ -68,7 +68,7 @@ public final class ShareDirectories {
         }
     }
 
-    /** @throws HostException unless each is an address or a network, as both servers understand it */
+    /** @throws HostException unless each client is an IP address or a network */
     public static List<String> clients(Share share) throws HostException {
         for (String client : share.clients()) {
             try {
@@ -85,7 +85,7 @@ public final class ShareDirectories {
         return share.clients();
     }
 
-    /** A value that fits on one line of either server's settings and means nothing but itself. */
+    /** Returns the value if it is one line without characters that either server's configuration treats specially. */
     public static String plain(Share share, String key, String value) throws HostException {
         if (!isPlain(value)) {
             throw new HostException("share " + share.name() + ", " + key + " = '" + value + "': expected " + PLAIN);
@@ -99,7 +99,7 @@ public final class ShareDirectories {
                 && value.chars().noneMatch(c -> c < ' ' || c == 127 || "%\\\"$`{};#".indexOf(c) >= 0);
     }
 
-    /** @throws HostException naming the option and those that are allowed, unless it is one of them */
+    /** @throws HostException listing the supported options, if {@code key} is not among them */
     public static void allowed(Share share, String key, java.util.Set<String> allowed) throws HostException {
         if (!allowed.contains(key)) {
             throw new HostException(

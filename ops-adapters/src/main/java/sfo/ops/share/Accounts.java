@@ -34,7 +34,7 @@ public final class Accounts {
                 continue;
             }
             Exec.Output answer = exec.run(call, argv, "");
-            // 2: some are not there
+            // Exit code 2 means that some accounts do not exist.
             if (answer.exit() != 0 && answer.exit() != 2) {
                 throw new HostException(
                         "getent " + kind.getValue() + ": " + answer.err().strip());

@@ -27,8 +27,8 @@ import sfo.protocol.plan.Resource.AnsweringShares;
  * <p>Facts: {@code silent} lists the shares that did not respond, each with its error.
  */
 public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
-    /** A server that was just started or changed may need a moment; one that does not serve a share never will. */
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    /** How long to retry, because a server that was just started or reloaded may need a moment. */
+    private static final Duration RETRY_WINDOW = Duration.ofSeconds(1);
 
     private static final Duration RETRY = Duration.ofMillis(50);
 
@@ -63,11 +63,15 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
         return "".equals(facts.values().get("silent"));
     }
 
-    /** Asks again, for a moment, who did not answer. @throws HostException that names them */
+    /**
+     * Probes the shares, and briefly retries those that do not answer.
+     *
+     * @throws HostException naming the silent shares
+     */
     @Override
     public void apply(AnsweringShares resource, Call call) throws HostException {
         long giveUpAt =
-                System.nanoTime() + Math.min(PATIENCE.toNanos(), call.left().toNanos());
+                System.nanoTime() + Math.min(RETRY_WINDOW.toNanos(), call.left().toNanos());
         Duration limit = call.left();
         Call current = call;
         int left = resource.shares().size();
@@ -76,7 +80,7 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
             if (silent.size() < left) {
                 // On an overloaded host, one late answer ends a round. The next round continues from there.
                 left = silent.size();
-                giveUpAt = System.nanoTime() + PATIENCE.toNanos();
+                giveUpAt = System.nanoTime() + RETRY_WINDOW.toNanos();
                 current = Call.of(call.tag(), limit);
             }
             if (System.nanoTime() > giveUpAt) {
@@ -93,7 +97,7 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
         return shares.stream().filter(share -> silent.containsKey(label(share))).toList();
     }
 
-    /** Nothing to put back. */
+    /** A check changes nothing. */
     @Override
     public void revert(AnsweringShares resource, Facts before, Call call) {}
 

@@ -22,7 +22,7 @@ import sfo.ops.api.HostException;
  * have their own namespace. This class only reads files.
  */
 public final class StartedAtBoot {
-    /** A service by its systemd units and init scripts, with the settings that say what it serves. */
+    /** A service's systemd units or init scripts, and its configuration files. */
     private record Service(List<String> units, List<String> settings) {}
 
     private static final List<Service> SERVICES = List.of(
@@ -32,7 +32,7 @@ public final class StartedAtBoot {
             new Service(List.of("nfs-server", "nfs-kernel-server"), List.of("etc/exports", "etc/exports.d/*.exports")),
             new Service(List.of("drbd"), List.of("etc/drbd.conf", "etc/drbd.d/*.res")));
 
-    /** Who imports at boot whatever pools its cache file names. */
+    /** By ZFS cache file, the service that imports its pools at boot. */
     private static final Map<String, Service> CACHES = Map.of(
             "etc/zfs/zpool.cache", new Service(List.of("zfs-import-cache", "zfs-import"), List.of()),
             "var/lib/zfs/zpool.cache", new Service(List.of("zfs-fuse"), List.of()));
@@ -41,16 +41,17 @@ public final class StartedAtBoot {
 
     private final Path root;
 
-    /** @param root of the file system to read; {@code /} but in tests */
+    /** @param root the root directory to inspect; {@code /} except in tests */
     public StartedAtBoot(Path root) {
         this.root = root;
     }
 
     /**
-     * Each as {@code file:line: text}, and for a service its reason {@code (smbd starts at boot: LINK)}.
+     * Returns each conflict as {@code file:line: text}, followed for a service by {@code (smbd starts at boot: LINK)}.
      *
-     * @param travels names of volumes, devices, DRBD resources and mount points; one that begins with a slash also stands for what is below it
-     * @param pools ZFS pools that travel, each with what its volume lies on here; what is below /dev is found by a scan
+     * @param travels the group's volumes, devices, DRBD resources and mount points; a path also matches everything
+     *     below it
+     * @param pools the group's ZFS pools with their local backings; a scan at boot finds backings below /dev
      */
     public List<String> lines(List<String> travels, Map<String, String> pools) throws HostException {
         List<String> names = new ArrayList<>(travels);
@@ -97,12 +98,12 @@ public final class StartedAtBoot {
         return found;
     }
 
-    /** As units' names have it. Source: systemd.unit(5), string escaping. */
+    /** Escapes a name for use in a unit name; see systemd.unit(5). */
     private static String escaped(String name) {
         return name.replace("-", "\\x2d");
     }
 
-    /** What a device is called by other links, and by {@code UUID=} and {@code LABEL=}. */
+    /** A device's aliases: its links in /dev/disk, its UUID and its label. */
     private List<String> alsoNamed(Path device) throws HostException {
         List<String> names = new ArrayList<>();
         for (String link : files("dev/disk/by-*", "*")) {
@@ -112,7 +113,7 @@ public final class StartedAtBoot {
                     names.add(String.valueOf(Path.of(link).getFileName()));
                 }
             } catch (IOException gone) {
-                // a device that comes and goes is not this one
+                // Skip a link whose device has disappeared.
             }
         }
         return names;
@@ -128,7 +129,7 @@ public final class StartedAtBoot {
         }
     }
 
-    /** Whether a cache file has the pool: its name is there as XDR has it, its length in four bytes before it. */
+    /** Whether the cache file names the pool, as an XDR string with a four-byte length prefix. */
     private boolean caches(String file, String pool) throws HostException {
         byte[] name = pool.getBytes(StandardCharsets.ISO_8859_1);
         String entry = new String(
@@ -214,7 +215,7 @@ public final class StartedAtBoot {
         return files(pattern.substring(0, slash), pattern.substring(slash + 1));
     }
 
-    /** Files below the root by a pattern of folders' names (its last part may be one) and of their own. */
+    /** Lists the files that match the glob {@code name}. The last component of {@code folder} may also be a glob. */
     private List<String> files(String folder, String name) throws HostException {
         List<String> found = new ArrayList<>();
         Path pattern = Path.of(folder);
@@ -226,7 +227,7 @@ public final class StartedAtBoot {
                 try (DirectoryStream<Path> files = Files.newDirectoryStream(one, name)) {
                     files.forEach(file -> found.add(root.relativize(file).toString()));
                 } catch (NotDirectoryException file) {
-                    // only folders of links are looked for
+                    // Only directories are searched.
                 }
             }
         } catch (NoSuchFileException | NotDirectoryException e) {

@@ -30,13 +30,13 @@ import sfo.protocol.model.Volume;
 
 /** The file or block device that stores a volume's data. */
 public record Backing(Path path, Volume volume) {
-    /** What reads past the cache begin and end at, on any disk of today. */
+    /** An alignment for direct I/O that suits all current disks. */
     private static final int BLOCK = 4096;
 
     private static final int S_IFMT = 0xF000;
     private static final int S_IFBLK = 0x6000;
 
-    private static final long OF_A_HOLE = sum(ByteBuffer.allocate(Mirror.PIECE));
+    private static final long HOLE_CHECKSUM = sum(ByteBuffer.allocate(Mirror.PIECE));
 
     /** @throws HostException unless the path names a file, a block device that is large enough, or a place for a new file */
     public void check() throws HostException {
@@ -115,7 +115,7 @@ public record Backing(Path path, Volume volume) {
         }
     }
 
-    /** A sparse file of the volume's size, durable; nothing for a device. */
+    /** Creates a durable sparse file of the volume's size. Does nothing for a device. */
     public void make() throws HostException {
         if (isDevice()) {
             return;
@@ -156,7 +156,9 @@ public record Backing(Path path, Volume volume) {
         needFree();
     }
 
-    /** Past its mirror nobody may write it, as a distribution does that mounts at boot what its fstab names. */
+    /**
+     * Throws if the host uses the backing directly, as after a mount from fstab. Such writes would bypass the mirror.
+     */
     public void needFree() throws HostException {
         if (isUsed()) {
             throw new HostException(
@@ -183,7 +185,7 @@ public record Backing(Path path, Volume volume) {
         }
     }
 
-    /** As {@link Mirror#sums}: past the cache of this host, where its file system knows how. */
+    /** Implements {@link Mirror#sums}, with direct I/O if the file system supports it. */
     public List<Long> sums(long first, int count, Call call) throws HostException {
         List<Long> sums = new ArrayList<>();
         try (FileChannel channel = open()) {
@@ -195,7 +197,7 @@ public record Backing(Path path, Volume volume) {
                     data = isDevice() ? at : Native.nextData(path, at);
                 }
                 if (data >= at + Mirror.PIECE && at + Mirror.PIECE <= volume.bytes()) {
-                    sums.add(OF_A_HOLE);
+                    sums.add(HOLE_CHECKSUM);
                     continue;
                 }
                 piece.clear().limit(Mirror.PIECE);
@@ -204,7 +206,7 @@ public record Backing(Path path, Volume volume) {
                         throw new IOException("unexpected end of file at " + (at + piece.position()) + " bytes");
                     }
                 }
-                // a device may be larger
+                // The device may be larger than the volume.
                 piece.flip().limit((int) Math.min(piece.limit(), volume.bytes() - at));
                 sums.add(sum(piece));
             }
@@ -214,7 +216,10 @@ public record Backing(Path path, Volume volume) {
         return sums;
     }
 
-    /** Of two polynomials: a replica is made equal by them, and one of 32 bits says "equal" too often of a large disk. */
+    /**
+     * Combines two different CRCs. A resync relies on these checksums, and 32 bits would collide too often on a large
+     * disk.
+     */
     private static long sum(ByteBuffer piece) {
         CRC32 one = new CRC32();
         one.update(piece.duplicate());
@@ -223,7 +228,7 @@ public record Backing(Path path, Volume volume) {
         return one.getValue() << 32 | other.getValue();
     }
 
-    /** Past the cache. QEMU writes whole blocks then, and no volume may end within one. */
+    /** Whether QEMU can use direct I/O. It then writes whole blocks, so the volume's size must be aligned. */
     public boolean isWrittenDirectly() throws HostException {
         try (FileChannel channel = openDirectly().orElse(null)) {
             return channel != null && volume.bytes() % BLOCK == 0;
@@ -237,7 +242,7 @@ public record Backing(Path path, Volume volume) {
         return directly.isPresent() ? directly.get() : FileChannel.open(path, StandardOpenOption.READ);
     }
 
-    /** Past the cache of this host; empty where its file system does not know how. */
+    /** Opens the backing for direct I/O; empty if its file system does not support that. */
     private Optional<FileChannel> openDirectly() throws IOException {
         Set<OpenOption> options = new HashSet<>(Set.of(StandardOpenOption.READ));
         direct().ifPresent(options::add);
@@ -248,7 +253,7 @@ public record Backing(Path path, Volume volume) {
         }
     }
 
-    /** By its name: newer compilers warn of each use of it. */
+    /** Uses reflection, because newer compilers warn about every reference to ExtendedOpenOption. */
     private static Optional<OpenOption> direct() {
         try {
             Class<?> extended = Class.forName("com.sun.nio.file.ExtendedOpenOption");

@@ -9,8 +9,8 @@ import sfo.protocol.model.Volume;
 /** The part of a {@link Mirror} that finds differences between a primary and its replica. */
 public interface Comparison {
     /**
-     * Checksums of what is on this appliance's own side, read from its disk: of {@code count} pieces from the piece
-     * {@code first} on, fewer where the volume ends. Nothing is locked: it may be written to meanwhile.
+     * Reads the checksums of up to {@code count} pieces from the local disk, starting at piece {@code first}. Writes
+     * may continue meanwhile.
      */
     List<Long> sums(String group, Volume volume, long first, int count, Call call) throws HostException;
 

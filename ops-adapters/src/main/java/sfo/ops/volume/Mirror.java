@@ -27,18 +27,20 @@ public interface Mirror extends VolumeLifecycle, PrimaryRole, ReplicaRole, Write
         return Growth.UNSIZED;
     }
 
-    /** What is true of it here, from the daemons and from what was recorded. Never fails for a broken mirror: it says so. */
+    /**
+     * The volume's local state, from its daemons and its record. A broken mirror is reported as a state, not as an
+     * exception.
+     */
     MirrorState state(String group, Volume volume, Call call) throws HostException;
 
     /**
-     * What a failover would find.
+     * The volume as a failover would find it.
      *
-     * @param unguarded of a disk that every member reaches: why it would take writes of others while it is primary here, for
-     *     people; empty if it would not
+     * @param unguarded why a shared disk cannot block other hosts' writes; empty if it can, or is not shared
      */
     record Found(MirrorState state, Optional<String> unguarded) {}
 
-    /** The state as a failover would find it: a disk that is elsewhere is reached for that. */
+    /** Like {@link #state}, but first connects to a remote disk if necessary. */
     default Found reach(String group, Volume volume, Call call) throws HostException {
         return new Found(
                 state(group, volume, call),
@@ -53,24 +55,24 @@ public interface Mirror extends VolumeLifecycle, PrimaryRole, ReplicaRole, Write
         return List.of();
     }
 
-    /** What a primary asks of the other side on its way; it waits for the answers. */
+    /** The blocking requests that a primary makes to its replica while it connects. */
     @FunctionalInterface
     interface OtherSide {
         /** Both sides are equal: nothing is copied. */
         OtherSide EQUAL = () -> {};
 
-        /** Its word that it has recorded what is about to happen to it: see {@link Mirror#targetBegins}. */
+        /** Returns once the replica has recorded that a resync begins; see {@link Mirror#targetBegins}. */
         void begins() throws HostException;
 
-        /** {@link Mirror#sums} of its disk; everything is copied to one that does not tell. */
+        /** The replica's {@link Mirror#sums}. Without them, the whole volume is copied. */
         default List<Long> sums(long first, int count) throws HostException {
             throw new HostException("the replica does not provide checksums of its disk");
         }
     }
 
-    /** Bytes of a piece, as {@link #sums} has them. */
+    /** The number of bytes that each checksum of {@link #sums} covers. */
     int PIECE = 1 << 20;
 
-    /** {@code listener} is told group and volume whenever the state of one may have changed. Called on any thread. */
+    /** Calls {@code listener} with the group and volume, on any thread, whenever a volume's state may have changed. */
     void watch(BiConsumer<String, String> listener);
 }

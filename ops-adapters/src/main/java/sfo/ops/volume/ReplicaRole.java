@@ -9,25 +9,28 @@ import sfo.protocol.model.Volume;
 /** The part of a {@link Mirror} that receives writes on the standby. */
 public interface ReplicaRole {
     /**
-     * Opens the export, under a name that carries {@code claim}, for the primary that made it; any other export of the
-     * volume is closed first. What is here stays as fit as it was until {@link #targetBegins}; {@code equal}: both sides
-     * are known to be equal. What a former primary wrote alone is copied aside first: refused until that is done. Refused
-     * while primary here, or for a claim lower than the recorded one.
+     * Opens an export for the primary that owns {@code claim}, and closes any other. The replica stays usable until
+     * {@link #targetBegins}.
+     *
+     * <p>Refused while the volume is primary here, for a claim below the recorded one, and until any diverged writes
+     * have been saved as a split-brain copy.
+     *
+     * @param equal whether both replicas are known to be identical
      */
     Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException;
 
     /**
-     * The primary reaches the export and is about to copy: records INCONSISTENT, on disk when this returns. Refused for
-     * another claim or target than the export's.
+     * Durably records INCONSISTENT before the primary starts to copy. Refused unless the claim and target match the
+     * open export.
      */
     void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException;
 
     /**
-     * The primary says that this side has everything: records REPLICATING. Refused for another claim than the export's, and
-     * for another {@link MirrorState#link}: what was complete then may be in the middle of a resync now.
+     * Records REPLICATING when the primary reports that the resync is complete. Refused for another claim or
+     * {@link MirrorState#link}, because a new resync may have begun since that report.
      */
     void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException;
 
-    /** Closes the export. A replica in sync is recorded CLEAN if the primary ended in order, else LOST since now. */
+    /** Closes the export. A replica in sync is recorded CLEAN if the primary stopped cleanly, else LOST since now. */
     void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException;
 }

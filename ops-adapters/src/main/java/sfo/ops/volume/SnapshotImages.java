@@ -77,7 +77,10 @@ public record SnapshotImages(String group, Volume volume, Path folder, Source so
         }
     }
 
-    /** As much as the volume is large, for a clone too: the volume's own file may lie there, and has to take every write. */
+    /**
+     * Requires free space for the whole volume, even for a clone: a backing file on the same file system needs room for
+     * every later write.
+     */
     private void needRoom() throws HostException, IOException {
         long bytes = volume.bytes();
         long free = Files.getFileStore(folder).getUsableSpace();

@@ -30,7 +30,7 @@ import sfo.protocol.model.OtherCopies;
  */
 public final class SplitBrainCopy {
     private static final int PIECE = 4 << 20;
-    /** The agent's journal may lie on the same file system. */
+    /** The space to leave free, because the agent's journal may be on the same file system. */
     public static final long ROOM_LEFT = 128L << 20;
 
     private static final Duration PATIENCE = Duration.ofSeconds(3);
@@ -55,7 +55,7 @@ public final class SplitBrainCopy {
         thread.setDaemon(true);
     }
 
-    /** @param folder for the copy */
+    /** @param folder the directory for the copy */
     public static SplitBrainCopy begin(Exec exec, Backing backing, Path folder, MirrorRecord of, Call call)
             throws HostException {
         SplitBrainCopy kept = new SplitBrainCopy(backing, folder, of);
@@ -72,7 +72,7 @@ public final class SplitBrainCopy {
         return kept;
     }
 
-    /** Copies of a volume, finished ones, oldest claim first. */
+    /** The volume's finished copies, oldest claim first. */
     public static List<Path> in(Path folder, String volume) throws HostException {
         List<Path> found = new ArrayList<>();
         if (Files.isDirectory(folder)) {
@@ -105,12 +105,12 @@ public final class SplitBrainCopy {
         return volume + ".kept-";
     }
 
-    /** Whether it is a copy of what that record tells of: a later one may tell of later writes. */
+    /** Whether the copy was made for this exact record. A newer record may cover later writes. */
     public boolean isOf(MirrorRecord record) {
         return of.equals(record);
     }
 
-    /** @throws HostException unless the copy is there, and durable: that it still goes on, or why it can't be made */
+    /** @throws HostException with the progress or the error, unless the copy is complete and durable */
     public void need(Call call) throws HostException {
         try {
             thread.join(Math.min(PATIENCE.toMillis(), call.left().toMillis() + 1));
@@ -126,7 +126,7 @@ public final class SplitBrainCopy {
         }
     }
 
-    /** While the copy is made, how far it is, for people: it changes as it grows. */
+    /** A progress message; empty unless the copy is running. */
     public Optional<String> progress() {
         return thread.isAlive()
                 ? Optional.of(
@@ -223,7 +223,7 @@ public final class SplitBrainCopy {
             for (long at = 0; at < size && !stopped; at += length) {
                 length = (int) Math.min(PIECE, size - at);
                 readFully(from, ByteBuffer.wrap(bytes, 0, length), at);
-                // the last piece gives the copy its size
+                // Always write the last piece, which sets the file's size.
                 if (!Arrays.equals(bytes, 0, length, zeros, 0, length) || at + length == size) {
                     writeFully(to, ByteBuffer.wrap(bytes, 0, length), at);
                 }

@@ -58,14 +58,20 @@ public interface VolumeLifecycle {
     /** Makes the backing (a sparse file of the volume's size; a device must be large enough) and the record NEW. */
     void create(String group, Volume volume, Call call) throws HostException;
 
-    /** As {@link #create}, where it is served first: what is there already becomes the volume, if its kind allows that. */
+    /**
+     * Like {@link #create}, on the appliance that serves the volume first. Keeps existing data if the kind of volume
+     * allows that.
+     */
     default void adopt(String group, Volume volume, Call call) throws HostException {
         create(group, volume, call);
     }
 
-    /** Puts the file system on a volume that is primary and has none; refused if it has something on it. */
+    /** Creates the file system on a primary volume. Refused unless the volume is empty. */
     void format(String group, Volume volume, Call call) throws HostException;
 
-    /** Ends the daemons and forgets the record; a backing file of ours is removed. Refused while it is primary. */
+    /**
+     * Stops the daemons, and deletes the record and any backing file that the agent created. Refused while the volume
+     * is primary.
+     */
     void destroy(String group, Volume volume, Call call) throws HostException;
 }

@@ -15,10 +15,10 @@ final class Clients {
     private Clients() {}
 
     /**
-     * The addresses and networks; none if everyone may come.
+     * The addresses and networks in a client list; empty if everyone is allowed.
      *
-     * @param lost is told the others: names of hosts, patterns, netgroups
-     * @throws Invalid if there are only others, since a share without clients is everyone's
+     * @param lost receives the unsupported entries: host names, patterns and netgroups
+     * @throws Invalid if all entries are unsupported, because an empty list would admit everyone
      */
     static List<String> of(Collection<String> words, Collection<String> lost, Collection<String> warnings) {
         List<String> addresses = new ArrayList<>();

@@ -23,8 +23,9 @@ import sfo.protocol.model.NfsExport;
 final class ExportsReader {
     private static final Pattern CLIENT = Pattern.compile("([^()]*)(?:\\(([^()]*)\\))?");
 
-    /** What a group's server does anyway. */
-    private static final Set<String> AS_HERE = Set.of("", "sync", "no_subtree_check", "wdelay", "no_wdelay", "hide");
+    /** Options that match what a group's server does anyway. */
+    private static final Set<String> IMPLIED_OPTIONS =
+            Set.of("", "sync", "no_subtree_check", "wdelay", "no_wdelay", "hide");
 
     /** Options whose loss admits no further client. exportfs rejects an option that it does not know. */
     private static final Pattern DROPPED = Pattern.compile(
@@ -36,7 +37,7 @@ final class ExportsReader {
     /** The kernel's default for anonuid and anongid. Ganesha's is 4294967294. */
     private static final String NOBODY = "65534";
 
-    /** @param defaults options that stand before it on its line */
+    /** @param defaults the default options that precede the client on its line */
     private record Client(Path file, String word, String defaults) {
         String host() {
             int options = word.indexOf('(');
@@ -170,10 +171,13 @@ final class ExportsReader {
         return Optional.empty();
     }
 
-    /** Quotes keep blanks; a backslash and three octal digits are a byte; a word that begins with # begins a comment. */
+    /**
+     * Splits a line into words. Quotes protect spaces, a backslash with three octal digits is a byte, and # starts a
+     * comment.
+     */
     private static List<String> words(String line) {
         List<String> words = new ArrayList<>();
-        // a character for each byte, since the digits are bytes, too
+        // Work on bytes, because the octal escapes denote bytes.
         String bytes = new String(line.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1) + " ";
         StringBuilder word = new StringBuilder();
         boolean quoted = false;
@@ -198,7 +202,7 @@ final class ExportsReader {
         return words;
     }
 
-    /** Everyone, where none is named. */
+    /** Parses a line's clients. A line without any applies to everyone. */
     private static List<Client> clients(Path file, List<String> words) {
         List<Client> clients = new ArrayList<>();
         String defaults = "";
@@ -236,7 +240,7 @@ final class ExportsReader {
                     }
                     if (DROPPED.matcher(option).matches()) {
                         lost.add(option);
-                    } else if (!AS_HERE.contains(option)) {
+                    } else if (!IMPLIED_OPTIONS.contains(option)) {
                         throw ShareImporter.unsupported("option", option, "this option may restrict access");
                     }
                 }

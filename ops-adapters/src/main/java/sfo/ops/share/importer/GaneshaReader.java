@@ -22,7 +22,7 @@ final class GaneshaReader {
     private static final Map<String, String> OPTIONS =
             NfsConf.OPTIONS.stream().collect(Collectors.toMap(GaneshaReader::lower, option -> option));
 
-    /** What a share says by its own fields, or gets anew. */
+    /** Settings that become fields of the share, or that are assigned again on import. */
     private static final Set<String> FIELDS = Set.of(
             "access_type", "clients", "export_id", "filesystem_id", "path", "protocols", "pseudo", "sectype", "tag");
 

@@ -25,8 +25,8 @@ public final class ShareImporter {
     private ShareImporter() {}
 
     /**
-     * @throws Invalid if the file can't be read, is broken, or of no kind that is known
-     * @throws HostException if Samba's own reader is missing or does not end
+     * @throws Invalid if the file is unreadable, malformed or of an unknown format
+     * @throws HostException if testparm is missing or times out
      */
     public static List<Import.Item> read(Path file, Exec exec, Call call) throws HostException {
         return read(List.of(file), exec, call);
@@ -92,7 +92,7 @@ public final class ShareImporter {
                         + ". To import the share without it, remove the setting from a copy of the file");
     }
 
-    /** @throws Invalid unless it is the whole path of a folder, and can stand in the settings of a group's server */
+    /** @throws Invalid unless the path is absolute and safe to write into a server's configuration */
     static String folder(String path) {
         if (!path.startsWith("/") || !ShareDirectories.isPlain(path)) {
             throw new Invalid("path", path, "an absolute path, as " + ShareDirectories.PLAIN);

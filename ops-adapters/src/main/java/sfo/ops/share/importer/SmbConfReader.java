@@ -34,8 +34,8 @@ final class SmbConfReader {
     private SmbConfReader() {}
 
     /**
-     * @throws HostException if testparm is missing or does not end
-     * @throws Invalid if it refuses the file
+     * @throws HostException if testparm is missing or times out
+     * @throws Invalid if testparm rejects the file
      */
     static List<Import.Item> items(List<SmbSource> sources, Exec exec, Call call) throws HostException {
         if (sources.isEmpty()) {
@@ -130,7 +130,7 @@ final class SmbConfReader {
         for (String line : section.lines().toList()) {
             String[] pair = line.split("=", 2);
             if (pair.length == 2) {
-                // its name since Samba 4.14, which older ones do not know
+                // Samba 4.14 renamed this setting. Use the old name, which every version accepts.
                 String key = pair[0].strip().replace("server smb encrypt", "smb encrypt");
                 if (key.contains(":") && !key.startsWith("idmap")) {
                     key = MODULE_KEYS.getOrDefault(SmbSource.canonical(key), SmbSource.canonical(key));

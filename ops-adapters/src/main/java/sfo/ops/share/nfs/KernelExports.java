@@ -34,13 +34,13 @@ public record KernelExports(List<Export> all) {
             return name + "\t" + folder + "\t" + grants + "\n";
         }
 
-        /** As exportfs writes it. */
+        /** The name, escaped as exportfs does it. */
         private String escaped() {
             return name.replace(" ", "\\040");
         }
     }
 
-    /** Options of shares, by Ganesha's names for them. */
+    /** Maps Ganesha's squash values, which share options use, to those of exports(5). */
     private static final Map<String, String> SQUASH = Map.of(
             "Root_Squash", "root_squash",
             "No_Root_Squash", "no_root_squash",
@@ -87,7 +87,7 @@ public record KernelExports(List<Export> all) {
         return new KernelExports(List.copyOf(all.values()));
     }
 
-    /** @param text as {@link #text} says it */
+    /** @param text the result of {@link #text} */
     static KernelExports parse(String text) {
         return new KernelExports(text.lines()
                 .map(line -> line.split("\t", -1))
@@ -99,19 +99,19 @@ public record KernelExports(List<Export> all) {
         return all.stream().map(Export::line).collect(Collectors.joining());
     }
 
-    /** For /etc/exports. */
+    /** The content of /etc/exports. */
     String exports() {
         return all.stream()
                 .map(export -> "/" + export.escaped() + " " + export.grants + "\n")
                 .collect(Collectors.joining());
     }
 
-    /** Names that it says it exports, sorted. */
+    /** The sorted export names, as the server reports them. */
     String names() {
         return all.stream().map(Export::escaped).sorted().collect(Collectors.joining(" "));
     }
 
-    /** A table of mounts by which those appear that {@code before} does not have. */
+    /** An fstab with a bind mount for each export that {@code before} lacks. */
     String binds(KernelExports before) {
         return minus(before)
                 .map(export -> MountTable.escape(export.folder) + " " + MountTable.escape(at(export))
@@ -119,7 +119,7 @@ public record KernelExports(List<Export> all) {
                 .collect(Collectors.joining());
     }
 
-    /** Where those are mounted that {@code after} does not have. */
+    /** The mount points of the exports that {@code after} lacks. */
     String gone(KernelExports after) {
         return minus(after).map(export -> at(export) + "\n").collect(Collectors.joining());
     }

@@ -33,16 +33,16 @@ import sfo.protocol.plan.Resource.NfsServer;
  */
 public final class KernelNfsAdapter implements Adapter<NfsServer> {
     private static final int PORT = 2049;
-    /** What was acknowledged as stable is on the volume, and recovery records are written as they arise. */
+    /** The wait before a kill. It is short because stable writes and recovery records are already on the volume. */
     private static final Duration GRACE = Duration.ofMillis(100);
 
     private static final String MOUNTD = "rpc.mountd";
-    /** Without one of these it answers no new client. */
+    /** The daemons without which the server accepts no new client. */
     private static final List<String> PROGRAMS = List.of("rpcbind", "nfsdcld", MOUNTD);
 
-    /** What the running server has loaded last. */
+    /** The file with the exports that the running server last loaded. */
     private static final String LOADED = "shares.loaded";
-    /** Missing while it starts, or a change is under way. */
+    /** A marker file that is absent during a start or a change. */
     private static final String READY = "ready";
 
     /** The fact, and the file, with the NFSv4 lease in seconds. Both are absent for {@link #FORMER_LEASE}. */
@@ -104,7 +104,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         return servers.server(resource.group(), "nfs");
     }
 
-    /** The kernel serves on when all programs have ended. */
+    /** Checks the port, because the kernel keeps serving after all the daemons have exited. */
     private boolean serves(NfsServer resource, Call call) throws HostException {
         return Files.exists(GroupServers.namespace(resource.group())) && servers.listens(resource.group(), PORT, call);
     }
@@ -142,7 +142,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         return resource.settings().map(ServerSettings::nfsLease).orElse(FORMER_LEASE);
     }
 
-    /** Each client of an export has a line of its own there. */
+    /** Reads the export names from etab, which has one line for each client of an export. */
     private static String exports(long mountd) throws HostException {
         return RunFiles.read(Path.of("/proc/" + mountd + "/root/var/lib/nfs/etab"))
                 .lines()
@@ -180,7 +180,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         }
     }
 
-    /** The server exports these: changed in place if it can be, started anew otherwise. */
+    /** Makes the server serve these exports, by reloading it if possible and otherwise by restarting it. */
     private void make(NfsServer resource, KernelExports wanted, int lease, Call call) throws HostException {
         Server server = server(resource);
         List<Path> seen = new ArrayList<>(List.of(Path.of(resource.state())));
@@ -246,9 +246,9 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     private void stop(NfsServer resource, Call call) throws HostException {
         Server server = server(resource);
         boolean begun = Files.exists(server.folder()) || serves(resource, call);
-        servers.stop(server, GRACE, call); // first: one that is starting would start the kernel's yet
+        servers.stop(server, GRACE, call); // First, or a start script could still start nfsd.
         if (begun && Files.exists(GroupServers.namespace(resource.group()))) {
-            // by the script its folder is there again, until it holds on to nothing any more
+            // Unpacking the script recreates the server's directory, which stays until nfsd has stopped.
             List<String> argv = List.of("unshare", "--mount", "/bin/sh", script(server), "stop");
             exec.need(call, GroupServers.inside(resource.group(), argv), "");
             if (serves(resource, call)) {

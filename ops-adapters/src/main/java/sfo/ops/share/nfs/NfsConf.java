@@ -222,7 +222,7 @@ public final class NfsConf {
             out.append("    Access_Type = None;\n    CLIENT {\n        Clients = ");
             out.append(String.join(", ", ShareDirectories.clients(share)));
             out.append(";\n        Access_Type = ").append(access).append(";\n    }\n");
-            // nobody but the agent's own question comes by the group host's loopback
+            // Only the agent's probe connects from loopback in the group's network namespace.
             out.append("    CLIENT {\n        Clients = 127.0.0.1;\n        Access_Type = RO;\n    }\n");
         }
         out.append("    FSAL {\n        Name = VFS;\n    }\n}\n");
@@ -283,7 +283,7 @@ public final class NfsConf {
         return WORD.matcher(value).matches();
     }
 
-    /** The group's part of its exports' file-system ids: not zero, and stable for ever. */
+    /** The group's part of its exports' file system IDs. It is never zero, and must never change. */
     static long fsid(String group) {
         CRC32 sum = new CRC32();
         sum.update(group.getBytes(StandardCharsets.UTF_8));

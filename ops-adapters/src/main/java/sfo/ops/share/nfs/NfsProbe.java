@@ -30,7 +30,7 @@ public final class NfsProbe {
     private static final int UNMOUNT_ALL = 4;
     private static final int TCP = 6;
     private static final String LOOPBACK = "127.0.0.1";
-    private static final String NOBODY_HAS_IT = ".sfo-probe";
+    private static final String NONEXISTENT_NAME = ".sfo-probe";
     private static final int GETATTR = 1;
     private static final int LOOKUP = 3;
     private static final int FSINFO = 19;
@@ -49,11 +49,11 @@ public final class NfsProbe {
             + " CAP_DAC_READ_SEARCH and the system call open_by_handle_at";
 
     /**
-     * What each export said; empty if it answers. An export for some clients only is asked by loopback, which always may;
-     * so is everything where the address is an IPv6 one, which can't be reached while its interface is down.
+     * Returns each export's error, or an empty string if it answers. Restricted exports are probed over loopback, which
+     * is always allowed. So are all exports on an IPv6 address, which is unreachable while its interface is down.
      */
     public Map<String, String> ask(String group, String address, List<Share> shares, Call call) throws HostException {
-        Map<String, String> said = new LinkedHashMap<>();
+        Map<String, String> errors = new LinkedHashMap<>();
         List<NfsExport> open = new ArrayList<>();
         List<NfsExport> local = new ArrayList<>();
         // With a wildcard, the kernel server looks up the name of each client. Only loopback needs no name server.
@@ -66,12 +66,13 @@ public final class NfsProbe {
             }
         }
         if (!open.isEmpty()) {
-            said.putAll(Namespace.of(group).call(() -> session(address, open, call), call.forSeriesOf(open.size())));
+            errors.putAll(Namespace.of(group).call(() -> session(address, open, call), call.forSeriesOf(open.size())));
         }
         if (!local.isEmpty()) {
-            said.putAll(Namespace.of(group).call(() -> session(LOOPBACK, local, call), call.forSeriesOf(local.size())));
+            errors.putAll(
+                    Namespace.of(group).call(() -> session(LOOPBACK, local, call), call.forSeriesOf(local.size())));
         }
-        return said;
+        return errors;
     }
 
     /** Calls the NULL procedure, which a worker thread answers. Call in the group's network namespace. */
@@ -82,21 +83,21 @@ public final class NfsProbe {
     }
 
     private static Map<String, String> session(String address, List<NfsExport> exports, Call call) {
-        Map<String, String> said = new LinkedHashMap<>();
+        Map<String, String> errors = new LinkedHashMap<>();
         InetAddress server = Cidr.literal("address", address);
         try (Rpc mapper = new Rpc(server, 111, millis(call));
                 Rpc mount = new Rpc(server, port(mapper, MOUNT), millis(call));
                 Rpc nfs = new Rpc(server, port(mapper, NFS), millis(call))) {
             for (NfsExport export : exports) {
-                said.put(
+                errors.put(
                         export.share().name(),
                         export.v3Path().isPresent() ? askOne(mount, nfs, export) : askByVersion4(nfs, export));
             }
             mount.call(MOUNT, 3, UNMOUNT_ALL, new Rpc.Xdr());
         } catch (IOException e) {
-            exports.forEach(export -> said.putIfAbsent(export.share().name(), "no answer: " + e.getMessage()));
+            exports.forEach(export -> errors.putIfAbsent(export.share().name(), "no answer: " + e.getMessage()));
         }
-        return said;
+        return errors;
     }
 
     static int port(Rpc mapper, int program) throws IOException {
@@ -116,7 +117,7 @@ public final class NfsProbe {
             return refused == 13 ? "not exported to this client (MNT3ERR_ACCES)" : "mount status " + refused;
         }
         byte[] handle = Rpc.opaque(mounted);
-        // as every client does after a mount
+        // Clients send FSINFO after a mount.
         int status = Rpc.number(nfs.call(NFS, 3, FSINFO, new Rpc.Xdr().opaque(handle)));
         if (status == OK) {
             status = lookUp(nfs, handle, Rpc.User.ROOT);
@@ -136,7 +137,7 @@ public final class NfsProbe {
 
     private static int lookUp(Rpc nfs, byte[] directory, Rpc.User user) throws IOException {
         return Rpc.number(
-                nfs.call(user, NFS, 3, LOOKUP, new Rpc.Xdr().opaque(directory).text(NOBODY_HAS_IT)));
+                nfs.call(user, NFS, 3, LOOKUP, new Rpc.Xdr().opaque(directory).text(NONEXISTENT_NAME)));
     }
 
     /** A server refuses squashed root from its cached attributes, which does not show that it reaches the file system. */
@@ -159,7 +160,7 @@ public final class NfsProbe {
     }
 
     static String askByVersion4(Rpc nfs, NfsExport export) throws IOException {
-        List<String> names = Stream.of((export.paths().get(0) + "/" + NOBODY_HAS_IT).split("/"))
+        List<String> names = Stream.of((export.paths().get(0) + "/" + NONEXISTENT_NAME).split("/"))
                 .filter(name -> !name.isEmpty())
                 .toList();
         int operations = names.size() + 1;

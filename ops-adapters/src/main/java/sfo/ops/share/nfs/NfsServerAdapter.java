@@ -40,13 +40,16 @@ import sfo.protocol.plan.Resource.NfsServer;
 public final class NfsServerAdapter implements Adapter<NfsServer> {
     private static final int PORT = 2049;
     /**
-     * Short, since nothing is gained by waiting: what was acknowledged as stable is on the volume, what was not is sent
-     * again by the clients (the next server has another write verifier), and recovery records are written as they arise.
+     * The wait before a kill. It is short because stable writes and recovery records are already on the volume, and
+     * clients resend unstable writes when they see the next server's write verifier.
      */
     private static final Duration GRACE = Duration.ofMillis(100);
 
     private static final String CONF = "ganesha.conf";
-    /** What the running server has loaded; differs from {@link #CONF} only while a change is under way. */
+    /**
+     * The configuration that the running server has loaded; differs from {@link #CONF} only while a change is under
+     * way.
+     */
     private static final String LOADED = "ganesha.conf.loaded";
 
     private static final Pattern EXPORT = Pattern.compile("uint16 (\\d+)\\s+string \"([^\"]*)\"");
@@ -86,7 +89,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         }
         String config = RunFiles.read(server.file(LOADED));
         Exec.Output exports = showExports(server, call);
-        if (config.isEmpty()) { // after changes that were cut off
+        if (config.isEmpty()) { // A change was interrupted.
             return Facts.of("running", "broken", "config", readConfig(server));
         }
         if (!exports.ok() || !servers.listens(server, PORT) || lostMonitor(server, config)) {
@@ -134,7 +137,10 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         make(resource, rendered.config(), rendered.exports(), call);
     }
 
-    /** Records of clients are folders, which Ganesha does not sync: without this a power cut may forget the newest. */
+    /**
+     * Makes directory updates synchronous. Ganesha stores client records as directories and does not flush them, so a
+     * power cut could lose the newest.
+     */
     private void durable(Path state, Call call) throws HostException {
         Exec.Output durable = exec.run(call, "chattr", "+D", state.toString());
         if (!durable.ok()) {
@@ -153,17 +159,20 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         }
     }
 
-    /** All volumes of the group, also those without a share yet: one that comes later costs no restart. */
-    private static List<Path> seen(NfsServer resource) {
+    /**
+     * The directories that the server must see. They include volumes without shares, so that adding a share needs no
+     * restart.
+     */
+    private static List<Path> visibleDirectories(NfsServer resource) {
         List<Path> seen = new ArrayList<>(List.of(Path.of(resource.state())));
         resource.mounts().values().forEach(mount -> seen.add(Path.of(mount)));
         return seen;
     }
 
-    /** The server runs with this text and says these exports: changed in place if it can be, started anew otherwise. */
+    /** Makes the server use this configuration, by reloading it if possible and otherwise by restarting it. */
     private void make(NfsServer resource, String config, String exports, Call call) throws HostException {
         Server server = servers.server(resource.group(), "nfs");
-        List<Path> seen = seen(resource);
+        List<Path> seen = visibleDirectories(resource);
         String loaded = RunFiles.read(server.file(LOADED));
         String there = readConfig(server);
         boolean inPlace = servers.listens(server, PORT)
@@ -178,7 +187,8 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             ServerResolver.install(exec, servers, server, resource.shares(), rest);
         } else if (!loaded.equals(config) || !there.equals(config)) {
             if (!there.equals(loaded)) {
-                // after a change that was cut off it may have read either; if this one is, too, it is started anew
+                // After an interrupted change, the loaded configuration is unknown. A second interruption forces a
+                // restart.
                 RunFiles.delete(server.file(LOADED));
             }
             call.progress().accept("updating the NFS exports of " + server.group() + " without a restart");
@@ -212,7 +222,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         });
     }
 
-    /** Exports that were added over D-Bus would be lost by this; so all of them are in the file. */
+    /** Reloads the file. It must list every export, because a reload drops those that were added over D-Bus. */
     private Call reload(Server server, String config, Call call) throws HostException {
         Path log = server.file("ganesha.log");
         int read = RunFiles.read(log).length();
@@ -304,7 +314,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         return reply;
     }
 
-    /** Ids and pseudo paths, sorted; without the root, which is Ganesha's own. */
+    /** Parses the sorted export IDs and pseudo paths, without Ganesha's own root export. */
     static String exports(String reply) {
         return EXPORT
                 .matcher(reply)
@@ -321,7 +331,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         return exports < 0 ? config : config.substring(0, exports);
     }
 
-    /** A bus for root alone, by its socket's folder and by rule. */
+    /** The configuration of a D-Bus that only root can use, enforced by both its policy and its socket's directory. */
     private static String bus(Server server) {
         return """
                 <!DOCTYPE busconfig PUBLIC "-//freedesktop//DTD D-Bus Bus Configuration 1.0//EN"

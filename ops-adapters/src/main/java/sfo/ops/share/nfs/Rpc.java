@@ -60,7 +60,7 @@ final class Rpc implements AutoCloseable {
     private final DataInputStream in;
     private int xid = (int) System.nanoTime();
 
-    /** Connects from a reserved port if one is free, as kernels do; some exports want that. */
+    /** Connects from a reserved port if one is free, because some exports require that. */
     Rpc(InetAddress server, int port, int millis) throws IOException {
         try {
             SocketAddress to = new InetSocketAddress(server, port);
@@ -82,12 +82,16 @@ final class Rpc implements AutoCloseable {
                 socket.bind(new InetSocketAddress(local));
                 return;
             } catch (java.net.BindException inUse) {
-                // the next one
+                // Try the next port.
             }
         }
     }
 
-    /** The results of one call, by root. @throws IOException unless the server carried it out */
+    /**
+     * Makes a call as root and returns its result.
+     *
+     * @throws IOException if the server rejects the call
+     */
     ByteBuffer call(int program, int version, int procedure, Xdr arguments) throws IOException {
         return call(User.ROOT, program, version, procedure, arguments);
     }

@@ -26,7 +26,7 @@ import sfo.protocol.plan.Resource.SmbServer;
  * servers, so the appliance need not be a domain member and may belong to another domain.
  */
 public final class DomainMember {
-    /** Begins the line of an smb.conf that names them, for domain-member.sh. */
+    /** The smb.conf key from which domain-member.sh reads the name servers. */
     private static final String NAME_SERVERS = "sfo:name servers";
 
     private final Exec exec;
@@ -46,7 +46,7 @@ public final class DomainMember {
         return lacks;
     }
 
-    /** Of the section {@code global}. Sources: smb.conf(5), idmap_rid(8). */
+    /** The settings for [global]. Sources: smb.conf(5), idmap_rid(8). */
     static Map<String, String> settings(Domain domain) {
         Map<String, String> all = new LinkedHashMap<>();
         all.put("workgroup", domain.workgroup());
@@ -54,23 +54,23 @@ public final class DomainMember {
         all.put("security", "ads");
         all.put("realm", domain.realm());
         all.put(NAME_SERVERS, String.join(" ", domain.nameServers()));
-        // the number of an account follows from its SID; those of other domains are handed out, and kept on the volume
+        // This domain's IDs are derived from SIDs. IDs for other domains are allocated and stored on the volume.
         all.put("idmap config " + domain.workgroup() + " : backend", "rid");
         all.put("idmap config " + domain.workgroup() + " : range", "10000000-99999999");
         all.put("idmap config * : range", "9000000-9999999");
-        // a replica that is behind would have a former one
+        // Never rotate the password, because an outdated replica would have the previous one.
         all.put("machine password timeout", "0");
-        // it starts before the interface opens, and finds no controller then
+        // winbindd starts before the interface opens, so its first attempt finds no domain controller.
         all.put("winbind reconnect delay", "1");
         return all;
     }
 
-    /** Whether that smb.conf is a member's. */
+    /** Whether the smb.conf is that of a domain member. */
     static boolean isOne(String config) {
         return config.lines().anyMatch(line -> line.strip().startsWith(NAME_SERVERS));
     }
 
-    /** Its words, for a server whose smb.conf is in its folder. */
+    /** The command line of domain-member.sh, for a server whose smb.conf has been written. */
     static List<String> script(GroupServers servers, Server server, String verb) throws HostException {
         servers.script("own-etc.sh", server);
         return List.of(
@@ -80,7 +80,7 @@ public final class DomainMember {
                 server.folder().toString());
     }
 
-    /** See {@link sfo.ops.api.Host#join}. One at a time: they share a folder. */
+    /** See {@link sfo.ops.api.Host#join}. Synchronized because joins share a directory. */
     public synchronized String join(Requests.Join join, Path state, Call call) throws HostException {
         List<String> password = SecretFile.lines(Path.of(join.password()));
         if (password.size() != 1 || password.get(0).isEmpty()) {

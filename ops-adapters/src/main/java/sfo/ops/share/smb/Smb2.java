@@ -58,7 +58,11 @@ final class Smb2 implements AutoCloseable {
     private long session;
     private int tree;
 
-    /** Connects and opens a session that belongs to nobody. @throws IOException with what the server said against it */
+    /**
+     * Connects and opens an anonymous session.
+     *
+     * @throws IOException with the server's status if it refuses
+     */
     Smb2(InetAddress server, int port, int millis) throws IOException {
         this(server, port, millis, true);
     }
@@ -86,7 +90,7 @@ final class Smb2 implements AutoCloseable {
     }
 
     private void negotiate() throws IOException {
-        // dialects 2.1, 3.0 and 3.0.2, which need nothing more to begin with; signing is possible, not wanted
+        // Offer dialects 2.1, 3.0 and 3.0.2, which need no negotiate contexts. Signing is enabled but not required.
         ByteBuffer negotiate = body(42);
         negotiate.putShort((short) 36).putShort((short) 3).putShort((short) 1);
         negotiate.position(36);
@@ -95,10 +99,10 @@ final class Smb2 implements AutoCloseable {
     }
 
     private void open() throws IOException {
-        // Unicode, ask for the target, NTLM, extended session security
+        // Flags: Unicode, request target, NTLM, extended session security.
         ByteBuffer hello = ntlm(1, 32).putInt(12, 0x00080205);
         need("session", ask(SESSION_SETUP, setup(hello)), MORE);
-        // anonymous: no name, no answer to the challenge but one zero octet
+        // An anonymous login has no user name, and a single zero byte as its challenge response.
         ByteBuffer nobody = ntlm(3, 65).putInt(60, 0x00080A05);
         nobody.putShort(12, (short) 1).putShort(14, (short) 1);
         for (int field = 12; field < 60; field += 8) {
@@ -129,7 +133,7 @@ final class Smb2 implements AutoCloseable {
         return body.put(fixed, token, 0, token.capacity());
     }
 
-    /** Connects to a share, which further requests are about. */
+    /** Connects to a share. Later requests apply to it. */
     int tree(String host, String share) throws IOException {
         byte[] path = ("\\\\" + host + "\\" + share).getBytes(StandardCharsets.UTF_16LE);
         ByteBuffer body = body(8 + path.length);
@@ -137,7 +141,7 @@ final class Smb2 implements AutoCloseable {
         return ask(TREE_CONNECT, body.put(8, path));
     }
 
-    /** Opens what has that name in the share, only to look at its attributes; it is closed with the connection. */
+    /** Opens a file for reading its attributes. It is closed with the connection. */
     int lookUp(String name) throws IOException {
         byte[] path = name.getBytes(StandardCharsets.UTF_16LE);
         int fixed = 56;
@@ -159,7 +163,7 @@ final class Smb2 implements AutoCloseable {
         ByteBuffer request = ByteBuffer.wrap(whole).putInt(HEADER + body.capacity());
         request.order(ByteOrder.LITTLE_ENDIAN);
         request.put(new byte[] {(byte) 0xFE, 'S', 'M', 'B'}).putShort((short) HEADER);
-        // one credit for each request is asked for, and one is all that is ever used
+        // Each request uses one credit and asks for one.
         request.putShort((short) 1)
                 .putInt(0)
                 .putShort(command)

@@ -41,10 +41,10 @@ public final class SmbConf {
     private SmbConf() {}
 
     /**
-     * Writes are flushed also for clients that never ask for it: by {@link Preload#SYNC_CHANGES}, or else by {@code sync
-     * always}. A share that NFS clients reach too grants no leases, because Samba would not break them.
+     * Writes are flushed also for clients that never ask for it: by {@link Preload#SYNC_CHANGES}, or else by
+     * {@code sync always}. A share that NFS clients reach too grants no leases, because Samba would not break them.
      *
-     * @param folder the server's own folder, for what does not outlive it
+     * @param folder the server's runtime directory
      */
     public static String render(SmbServer server, Path folder) throws HostException {
         return render(server, folder, InstalledModules.has(PreviousVersions.MODULE));
@@ -184,13 +184,13 @@ public final class SmbConf {
         });
     }
 
-    /** The folders that {@link #render} names on the volume. */
+    /** Creates the directories on the volume that {@link #render} refers to. */
     public static void makeState(Path state) throws HostException {
         RunFiles.folder(state.resolve("private"), "rwx------");
         RunFiles.folder(state.resolve("state"), "rwxr-xr-x");
     }
 
-    /** With the folders that it names beside itself. */
+    /** Writes smb.conf, and creates the runtime directories that it refers to. */
     static void write(Server server, String config) throws HostException {
         for (String name : List.of("lock", "cache", "pid", "ncalrpc")) {
             RunFiles.folder(server.file(name), "rwxr-xr-x");
@@ -203,8 +203,8 @@ public final class SmbConf {
     }
 
     /**
-     * What clients know the server as, and what its SID is kept under: at most 15 of A-Z, 0-9 and {@code -}, stable per
-     * group, and different for two long names that begin alike.
+     * The server's NetBIOS name, under which its SID is stored. It has at most 15 characters from A-Z, 0-9 and
+     * {@code -}, never changes for a group, and differs for long names with a common prefix.
      */
     static String netbiosName(String group) {
         String name = group.toUpperCase(Locale.ROOT).replace('_', '-');
@@ -217,7 +217,7 @@ public final class SmbConf {
         return name.substring(0, Math.min(10, name.length())) + tail;
     }
 
-    /** The sections of a rendered text by name, as text; {@code global} is one of them. */
+    /** Splits a rendered configuration into its sections by name, including {@code global}. */
     public static Map<String, String> sections(String text) {
         Map<String, String> found = new LinkedHashMap<>();
         String name = "";

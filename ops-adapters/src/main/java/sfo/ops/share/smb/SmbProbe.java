@@ -20,17 +20,20 @@ import sfo.protocol.model.Share;
 public final class SmbProbe {
     private static final int PORT = 445;
     private static final String LOOPBACK = "127.0.0.1";
-    private static final String NOBODY_HAS_IT = ".sfo-probe";
+    private static final String NONEXISTENT_NAME = ".sfo-probe";
     /**
-     * Said by a share that is there. "Access denied" is an answer too: a share for users only, or a folder that guests may
-     * not enter, says it to this client, while one that is not served says "bad network name".
+     * The statuses which show that a share exists. "Access denied" counts, because a missing share returns "bad network
+     * name".
      */
     private static final Set<Integer> ANSWERS = Set.of(0, Smb2.NOT_FOUND, Smb2.ACCESS_DENIED);
 
     /** NT_STATUS_NO_SUCH_USER and NT_STATUS_NO_SUCH_GROUP. */
-    private static final Set<Integer> NOBODY = Set.of(0xC0000064, 0xC0000066);
+    private static final Set<Integer> UNKNOWN_ACCOUNT = Set.of(0xC0000064, 0xC0000066);
 
-    /** What each share said; empty if it answers. A share that guests may use is connected to, and a file looked up in it. */
+    /**
+     * Returns each share's error, or an empty string if it answers. Also looks up a file in each share that admits
+     * guests.
+     */
     public Map<String, String> ask(String group, String address, List<Share> shares, Call call) throws HostException {
         return ask(group, address, shares, true, call);
     }
@@ -40,15 +43,15 @@ public final class SmbProbe {
         new Smb2(server, PORT, millis, false).close();
     }
 
-    /** The same by a connection alone, which is half the work: whether the server has these shares. */
+    /** Checks only that the shares exist, which is half the work of {@link #ask}. */
     Map<String, String> known(String group, List<Share> shares, Call call) throws HostException {
         return ask(group, LOOPBACK, shares, false, call);
     }
 
     private static Map<String, String> ask(String group, String address, List<Share> shares, boolean lookUp, Call call)
             throws HostException {
-        Map<String, String> said = new LinkedHashMap<>();
-        // loopback may always; an IPv6 address can't be reached while its interface is down
+        Map<String, String> errors = new LinkedHashMap<>();
+        // Loopback is always allowed, and an IPv6 address is unreachable while its interface is down.
         boolean reachable = !address.contains(":");
         List<Share> open =
                 shares.stream().filter(s -> reachable && s.clients().isEmpty()).toList();
@@ -56,34 +59,35 @@ public final class SmbProbe {
                 .filter(s -> !reachable || !s.clients().isEmpty())
                 .toList();
         if (!open.isEmpty()) {
-            said.putAll(Namespace.of(group)
+            errors.putAll(Namespace.of(group)
                     .call(() -> session(group, address, open, lookUp, call), call.forSeriesOf(open.size())));
         }
         if (!local.isEmpty()) {
-            said.putAll(Namespace.of(group)
+            errors.putAll(Namespace.of(group)
                     .call(() -> session(group, LOOPBACK, local, lookUp, call), call.forSeriesOf(local.size())));
         }
-        return said;
+        return errors;
     }
 
     private static Map<String, String> session(
             String group, String address, List<Share> shares, boolean lookUp, Call call) {
-        Map<String, String> said = new LinkedHashMap<>();
+        Map<String, String> errors = new LinkedHashMap<>();
         InetAddress server = Cidr.literal("address", address);
         try (Smb2 smb = new Smb2(
                 server, PORT, (int) Math.max(1, Math.min(5000, call.left().toMillis())))) {
             for (Share share : shares) {
                 int status = smb.tree(SmbConf.netbiosName(group), nameToConnect(share));
                 if (lookUp && status == 0) {
-                    status = smb.lookUp(NOBODY_HAS_IT);
+                    status = smb.lookUp(NONEXISTENT_NAME);
                 }
-                boolean answers = ANSWERS.contains(status) || (NOBODY.contains(status) && isForcedOnDomain(share));
-                said.put(share.name(), answers ? "" : Smb2.words(status));
+                boolean answers =
+                        ANSWERS.contains(status) || (UNKNOWN_ACCOUNT.contains(status) && isForcedOnDomain(share));
+                errors.put(share.name(), answers ? "" : Smb2.words(status));
             }
         } catch (IOException e) {
-            shares.forEach(share -> said.putIfAbsent(share.name(), "no answer: " + e.getMessage()));
+            shares.forEach(share -> errors.putIfAbsent(share.name(), "no answer: " + e.getMessage()));
         }
-        return said;
+        return errors;
     }
 
     /** An anonymous client has no home share. Samba finds one for every Unix user, but only if [homes] is loaded. */
@@ -91,7 +95,7 @@ public final class SmbProbe {
         return share.name().equalsIgnoreCase(SmbConf.HOMES) ? "root" : share.name();
     }
 
-    /** No controller can be asked for such an account before the interface opens. */
+    /** Whether the share forces a domain account, which cannot be resolved before the interface opens. */
     private static boolean isForcedOnDomain(Share share) {
         return Stream.of("force user", "force group")
                 .anyMatch(key -> share.options().getOrDefault(key, "").contains("\\"));

@@ -37,11 +37,14 @@ import sfo.protocol.plan.Resource.SmbServer;
 public final class SmbServerAdapter implements Adapter<SmbServer> {
     private static final int PORT = 445;
     private static final Duration GRACE = Duration.ofSeconds(2);
-    /** Of more shares than this all connections are closed at once, with one command: clients come back by themselves. */
-    private static final int SINGLY = 20;
+    /** If more shares than this change, one command closes all connections. Clients reconnect by themselves. */
+    private static final int MAX_SHARES_CLOSED_SINGLY = 20;
 
     private static final String CONF = "smb.conf";
-    /** What the running server has loaded; differs from {@link #CONF} only while a change is under way. */
+    /**
+     * The configuration that the running server has loaded; differs from {@link #CONF} only while a change is under
+     * way.
+     */
     private static final String LOADED = "smb.conf.loaded";
 
     private final Exec exec;
@@ -71,10 +74,10 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
             return Facts.NOTHING;
         }
         String config = RunFiles.read(server.file(LOADED));
-        if (config.isEmpty()) { // after changes that were cut off
+        if (config.isEmpty()) { // A change was interrupted.
             return Facts.of("running", "broken", "config", RunFiles.read(server.file(CONF)));
         }
-        if (!isWhole(server, config)) {
+        if (!isFullyRunning(server, config)) {
             return Facts.of("running", "broken", "config", config);
         }
         Map<String, String> said = probe.known(resource.group(), resource.shares(), call);
@@ -86,8 +89,8 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         return Facts.of("running", "yes", "config", config, "served", served);
     }
 
-    /** A member of a domain lets none of its users in without winbindd. */
-    private boolean isWhole(Server server, String config) throws HostException {
+    /** Whether the server listens and, in a domain, has the winbindd that logins need. */
+    private boolean isFullyRunning(Server server, String config) throws HostException {
         return servers.listens(server, PORT)
                 && (!DomainMember.isOne(config) || servers.programs(server).containsKey("winbindd"));
     }
@@ -117,7 +120,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         String config = SmbConf.render(resource, server.folder());
         ShareDirectories.require(resource.shares(), resource.mounts());
         SmbConf.makeState(Path.of(resource.state()));
-        if (make(server, config, seen(resource), call)) {
+        if (make(server, config, visibleDirectories(resource), call)) {
             List<String> silent = new ArrayList<>();
             GroupServers.Condition reloaded = () -> {
                 silent.clear();
@@ -128,7 +131,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         }
     }
 
-    /** Shares that the server does not know; a reload reaches it a moment after it was told. */
+    /** The shares that the server does not serve yet. A reload takes a moment. */
     private List<String> silent(SmbServer resource, Call call) throws HostException {
         return probe.known(resource.group(), resource.shares(), call).entrySet().stream()
                 .filter(e -> !e.getValue().isEmpty())
@@ -142,24 +145,27 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (before.isNothing()) {
             servers.stop(server, GRACE, call);
         } else {
-            make(server, before.get("config"), seen(resource), call);
+            make(server, before.get("config"), visibleDirectories(resource), call);
         }
     }
 
-    /** All volumes of the group, also those without a share yet: one that comes later costs no restart. */
-    private static List<Path> seen(SmbServer resource) {
+    /**
+     * The directories that the server must see. They include volumes without shares, so that adding a share needs no
+     * restart.
+     */
+    private static List<Path> visibleDirectories(SmbServer resource) {
         List<Path> seen = new ArrayList<>(List.of(Path.of(resource.state())));
         resource.mounts().values().forEach(mount -> seen.add(Path.of(mount)));
         return seen;
     }
 
-    /** The server runs with this text: changed in place if it can be (then true), started anew otherwise. */
+    /** Makes the server use this configuration. Returns true after a reload, and false if it had to be started. */
     private boolean make(Server server, String config, List<Path> seen, Call call) throws HostException {
         String loaded = RunFiles.read(server.file(LOADED));
         String there = RunFiles.read(server.file(CONF));
         Map<String, String> was = sections(loaded);
         Map<String, String> wanted = sections(config);
-        boolean inPlace = isWhole(server, loaded)
+        boolean inPlace = isFullyRunning(server, loaded)
                 && wanted.getOrDefault("global", "").equals(was.get("global"))
                 && servers.hiddenFrom(server, seen).isEmpty();
         if (!inPlace) {
@@ -179,7 +185,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
             });
         }
         if (!there.equals(loaded)) {
-            // after a change that was cut off it may have read either; if this one is, too, it is started anew
+            // After an interrupted change, the loaded configuration is unknown. A second interruption forces a restart.
             RunFiles.delete(server.file(LOADED));
         }
         reload(server, config, changed, call);
@@ -199,7 +205,8 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         RunFiles.write(server.file(CONF), config);
         exec.tell(call, "smbcontrol", "-s", conf, "all", "reload-config");
         // Connections to [homes] have the names of their users.
-        boolean all = changed.size() > SINGLY || changed.stream().anyMatch(SmbConf.HOMES::equalsIgnoreCase);
+        boolean all =
+                changed.size() > MAX_SHARES_CLOSED_SINGLY || changed.stream().anyMatch(SmbConf.HOMES::equalsIgnoreCase);
         for (String share : all ? Set.of("*") : changed) {
             exec.tell(call, "smbcontrol", "-s", conf, "--", "all", "close-share", share);
         }

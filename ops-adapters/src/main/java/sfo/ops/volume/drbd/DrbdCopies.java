@@ -57,7 +57,7 @@ final class DrbdCopies {
         }
     }
 
-    /** @param frozen of the mounted volume */
+    /** @param frozen freezes the mounted volume */
     record ForImage(Exec exec, DrbdVolume side, Volume volume, FileSystemFreeze frozen)
             implements SnapshotImages.Source {
         private Path store() {

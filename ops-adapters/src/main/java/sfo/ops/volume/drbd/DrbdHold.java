@@ -23,7 +23,7 @@ final class DrbdHold {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdHold.class);
 
     private final DrbdVolume side;
-    /** Empty until the agent has said. */
+    /** Whether writes are to be held; empty until the agent has set it. */
     private Optional<Boolean> wanted = Optional.empty();
     /** The kernel's setting; empty until it has been read. */
     private Optional<Boolean> armed = Optional.empty();

@@ -60,10 +60,10 @@ import sfo.protocol.plan.Resource;
  */
 public final class DrbdMirror implements Mirror, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdMirror.class);
-    private static final Duration LOOK = Duration.ofSeconds(5);
+    private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Pattern RESOURCE = Pattern.compile(" name:(\\S+)");
-    /** One change is told in several lines. */
-    private static final long LINES_TAKE_MILLIS = 50;
+    /** The delay for coalescing events, because DRBD reports one change in several lines. */
+    private static final long COALESCE_MILLIS = 50;
 
     private final Path data;
     private final String address;
@@ -73,15 +73,15 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     private final List<BiConsumer<String, String>> listeners = new CopyOnWriteArrayList<>();
     private final ScheduledThreadPoolExecutor watcher;
     private final ScheduledFuture<?> ticking;
-    /** Resources of which the kernel has told since they were looked at. */
+    /** The resources with kernel events since their last inspection. */
     private final Set<String> told = ConcurrentHashMap.newKeySet();
 
-    /** Only the watcher touches it. */
+    /** Accessed only on the watcher's thread. */
     private @Nullable Process events;
 
     /**
-     * @param data folder of durable records, and of copies of what a side had alone
-     * @param address this appliance's, for people
+     * @param data the directory for mirror records and split-brain copies
+     * @param address this appliance's address, for display
      */
     public DrbdMirror(Path data, String address, Exec exec) {
         this(data, address, exec, Optional.empty());
@@ -100,7 +100,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                     thread.setDaemon(true);
                     return thread;
                 },
-                // what the kernel tells while this is closed
+                // Drops events that arrive during shutdown.
                 new ThreadPoolExecutor.DiscardPolicy());
         try {
             RecordFile.all(data).forEach(file -> restore(side(file.group, file.volume)));
@@ -117,7 +117,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             if (side.backing(volume).isPresent()) {
                 side.freeze().recover();
                 side.publish(volume);
-                side.layer(volume).recover(Call.within(LOOK));
+                side.layer(volume).recover(Call.within(INSPECT_TIMEOUT));
             }
         } catch (HostException e) {
             LOG.warn("Cannot configure DRBD for {}/{}: {}", side.file.group, side.file.volume, e.getMessage());
@@ -164,7 +164,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         return new DrbdCopies.ForDrill(side(group, volume.name()), volume, scratch, run);
     }
 
-    /** Of the blocks of a managed volume; empty for any other. */
+    /** Block-level snapshots of a managed volume; empty for any other. */
     public Optional<Snapshots> snapshots(String group, String volume) throws HostException {
         DrbdVolume side = side(group, volume);
         Optional<Volume> managed = side.file
@@ -217,30 +217,30 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** One process tells of all resources. While it does not run, each is asked. */
+    /** One process reports the events of all resources. While it is not running, each resource is polled. */
     private void tick() {
         boolean listens = events != null && events.isAlive();
         if (!listens && sides.values().stream().anyMatch(side -> Files.exists(side.file.sibling("json")))) {
             try {
-                events = exec.follow(List.of("drbdsetup", "events2"), this::hear);
+                events = exec.follow(List.of("drbdsetup", "events2"), this::onEvent);
             } catch (HostException e) {
                 LOG.debug("Cannot read the DRBD status: {}", e.getMessage());
             }
         }
-        sides.forEach((name, side) -> look(name, side, record -> !listens));
+        sides.forEach((name, side) -> inspect(name, side, record -> !listens));
     }
 
-    private void hear(String event) {
+    private void onEvent(String event) {
         Matcher name = RESOURCE.matcher(event);
         if (name.find() && told.add(name.group(1))) {
-            var unused = watcher.schedule(() -> lookAt(name.group(1)), LINES_TAKE_MILLIS, TimeUnit.MILLISECONDS);
+            var unused = watcher.schedule(() -> lookAt(name.group(1)), COALESCE_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
     private void lookAt(String resource) {
         told.remove(resource);
-        sides.forEach((name, side) ->
-                look(name, side, record -> DrbdVolume.resource(record.volume()).equals(resource)));
+        sides.forEach((name, side) -> inspect(
+                name, side, record -> DrbdVolume.resource(record.volume()).equals(resource)));
     }
 
     DrbdVolume side(String group, String volume) {
@@ -253,13 +253,13 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                         files));
     }
 
-    /** What DRBD and the agent need here; nothing where no volume is on DRBD. */
+    /** The missing prerequisites for volumes on DRBD. */
     public static List<Lack> lacks() {
         return Tools.lacks(
                 Map.of("drbdadm", "drbd-utils", "drbdsetup", "drbd-utils", "modprobe", "kmod"), false, "drbd");
     }
 
-    /** The device that is the volume while it is primary; empty if the volume is none of these. */
+    /** The volume's DRBD device; empty if it is not a DRBD volume. */
     public Optional<Path> disk(String group, String volume) {
         DrbdVolume side = sides.get(group + "/" + volume);
         if (side == null) {
@@ -268,7 +268,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         synchronized (side) {
             try {
                 return side.file.record().isPresent()
-                        ? Optional.of(device(side.file.need().volume(), Call.within(LOOK)))
+                        ? Optional.of(device(side.file.need().volume(), Call.within(INSPECT_TIMEOUT)))
                         : Optional.empty();
             } catch (HostException e) {
                 throw new IllegalStateException(e.getMessage(), e);
@@ -294,11 +294,11 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     }
 
     /**
-     * Records what became of a side since the last look: a link that is lost, and when.
+     * Records changes since the last inspection, such as the time at which a link was lost.
      *
-     * @param told whether the kernel may have changed it since
+     * @param told whether the kernel's state may have changed
      */
-    private void look(String name, DrbdVolume side, Predicate<MirrorRecord> told) {
+    private void inspect(String name, DrbdVolume side, Predicate<MirrorRecord> told) {
         synchronized (side) {
             try {
                 Optional<MirrorRecord> record = side.file.record();
@@ -313,7 +313,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                     }
                     return;
                 }
-                MirrorState is = new DrbdObserver(side).examine(Call.within(LOOK));
+                MirrorState is = new DrbdObserver(side).examine(Call.within(INSPECT_TIMEOUT));
                 side.looked = side.file.record();
                 if (!side.announce(List.of(is.role(), is.sync(), is.link(), is.hold(), is.copies(), is.detail()))) {
                     return;
@@ -329,10 +329,10 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         listeners.forEach(listener -> listener.accept(names[0], names[1]));
     }
 
-    /** Whether something has changed of which the kernel tells nothing. */
+    /** Whether something has changed that causes no kernel event. */
     private static boolean isOverdue(DrbdVolume side, Volume volume) throws HostException {
         return side.backing(volume).isPresent()
-                && (side.older(volume).dropIfShortOfSpace(Call.within(LOOK))
+                && (side.older(volume).dropIfShortOfSpace(Call.within(INSPECT_TIMEOUT))
                         || side.reported
                                 .filter(now -> side.link.isUninvited(volume, now) || side.protection.isDue(now))
                                 .isPresent());
@@ -435,14 +435,14 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** One that has such a file system already keeps it, with all that is there. */
+    /** Keeps an existing file system of the volume's type, with its data. */
     @Override
     public void format(String group, Volume volume, Call call) throws HostException {
         Path point = data.resolve(group).resolve(volume.name() + ".format");
         FileSystems.makeIfNone(exec, device(volume, call), group, volume, point, call);
     }
 
-    /** The device that is the volume while it is primary, by its number: links by name are udev's. */
+    /** The DRBD device by its minor number, because the named links depend on udev. */
     private Path device(Volume volume, Call call) throws HostException {
         return volume.managedDrbd().isPresent()
                 ? managedDevice(volume)
@@ -466,7 +466,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 provisioning().destroy(side, volume, call);
                 return;
             }
-            side.file.forget(); // the resource is not ours to remove
+            side.file.forget(); // The resource itself belongs to the administrator.
             side.disk.forget();
         }
     }
@@ -486,7 +486,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     @Override
     public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException {
-        needReplicaOf(group, volume, claim); // DRBD itself records that the copy is not complete
+        needReplicaOf(group, volume, claim); // DRBD itself records that the replica is inconsistent.
     }
 
     @Override
@@ -619,7 +619,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** Without a comparison: DRBD copies everything. */
+    /** Forces a full resync, without comparing checksums. */
     @Override
     public void distrust(String group, Volume volume, Call call) throws HostException {
         DrbdVolume side = side(group, volume.name());
@@ -638,7 +638,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         listeners.add(listener);
     }
 
-    /** DRBD goes on. */
+    /** Stops monitoring. The DRBD resources keep running. */
     @Override
     public void close() {
         ticking.cancel(false);

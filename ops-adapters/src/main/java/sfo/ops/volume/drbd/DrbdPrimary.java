@@ -103,7 +103,7 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
                 side.hangUp(volume, now, call);
             }
             if (now.disk().equals("Outdated")) {
-                side.admin(resource.volume(), call, "primary", "--force"); // an operator accepted what it lacks
+                side.admin(resource.volume(), call, "primary", "--force"); // An operator accepted the loss.
             } else {
                 side.admin(resource.volume(), call, "primary");
             }
@@ -175,7 +175,7 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
                 if (now.get().frozen() && resource.volume().managedDrbd().isPresent()) {
                     side.hold.thawUnused(resource.volume(), now.get(), call);
                 }
-                side.admin(resource.volume(), call, "secondary"); // says who holds it open
+                side.admin(resource.volume(), call, "secondary"); // Its error names any user of the device.
             }
             if (!stays) {
                 boolean equal = now.filter(DrbdStatus::peerHasEveryWrite).isPresent();
@@ -185,7 +185,7 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
         }
     }
 
-    /** @param served whether clients may have written to it: then it is no longer what it was before its promotion */
+    /** @param served whether clients may have written, so that the state before the promotion cannot be restored */
     private static MirrorRecord demoted(DrbdVolume side, MirrorRecord record, boolean equal, boolean served, Call call)
             throws HostException {
         MirrorRecord next = record.linked("", "", Optional.empty()).after(Optional.empty());
@@ -196,7 +196,7 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
         if (prior.isPresent() && !served) {
             return next.again(prior.get());
         }
-        // one that was mirrored until its power went has nothing that the other side lacks
+        // A primary that was mirrored until it lost power has no writes that its replica lacks.
         return side.state(record, side.status(record.volume(), call), call).sync() == Sync.LOST
                 ? next.was(Role.IDLE, Sync.LOST, side.file.lastAlive(record), record.boot())
                 : next.as(Role.IDLE, Sync.SOLO, record.since());

@@ -54,7 +54,7 @@ record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
         if (alone && discardable && !refused) {
             side.discardOwnWrites(volume, now, call);
         } else if (alone || (refused && DrbdLink.hasSpares(volume))) {
-            side.giveUp(volume, call); // Whoever asks was allowed to, and a spare's history may be unknown to it.
+            side.giveUp(volume, call); // The requesting primary is authorised, and may not know a spare's history.
         }
         side.file.save(next);
         side.connect(volume, call);

@@ -14,9 +14,9 @@ final class DrbdStates {
     private DrbdStates() {}
 
     /**
-     * @param record what was recorded of this side
-     * @param now what the kernel says; empty while the resource is not up
-     * @param alone whether DRBD's own metadata tells of writes that the other side lacks
+     * @param record the local record
+     * @param now the kernel's status; empty while the resource is not up
+     * @param alone whether DRBD's own metadata records writes that the peer lacks
      * @param diverged whether DRBD has detected a split brain
      */
     static MirrorState of(MirrorRecord record, Optional<DrbdStatus> now, boolean alone, boolean diverged) {
@@ -36,9 +36,9 @@ final class DrbdStates {
     }
 
     /**
-     * Why a resource cannot become a volume as it is, and what mends that.
+     * Why a resource cannot become a volume in its current state, with the remedy.
      *
-     * @param ours whether it is one already
+     * @param ours whether it is already a volume
      * @param alone whether this side has writes that the other one lacks, and cannot get now
      * @param diverged whether DRBD has detected a split brain
      */

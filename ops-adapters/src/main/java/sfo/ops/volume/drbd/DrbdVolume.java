@@ -48,13 +48,13 @@ final class DrbdVolume {
     final MarkerFile discardable;
     final MarkerFile keeping;
     final MarkerFile uninitialized;
-    /** The copy that is being made of what it has alone. */
+    /** The split-brain copy in progress, if any. */
     @Nullable
     SplitBrainCopy kept;
 
     /** The record when the kernel was last asked. */
     Optional<MirrorRecord> looked = Optional.empty();
-    /** What the kernel said last. It may be read without the monitor. */
+    /** The kernel's last reported status. It may be read without the monitor. */
     volatile Optional<DrbdStatus> reported = Optional.empty();
 
     /** Whether this agent is waiting for an online verify. */
@@ -103,7 +103,7 @@ final class DrbdVolume {
         return files.orElseThrow(() -> new HostException("this appliance cannot create DRBD resources"));
     }
 
-    /** Holds the record, and copies of the volume. */
+    /** The directory for the record and for copies of the volume. */
     Path folder() {
         return file.sibling("json").resolveSibling("");
     }
@@ -149,7 +149,7 @@ final class DrbdVolume {
         return volume.drbd().orElseThrow(() -> new IllegalArgumentException(volume.name() + " is not on DRBD"));
     }
 
-    /** {@code drbdadm words… RESOURCE}. */
+    /** Runs drbdadm with these arguments, followed by the resource's name. */
     String admin(Volume volume, Call call, String... words) throws HostException {
         return admin(exec, volume, call, words);
     }
@@ -209,7 +209,7 @@ final class DrbdVolume {
 
     Optional<DrbdStatus> status(Volume volume, Call call) throws HostException {
         Exec.Output said = exec.run(call, "drbdsetup", "events2", "--now", "--statistics", resource(volume));
-        // without the kernel's module nothing is up
+        // The command fails without the kernel module, in which case the resource is down.
         Optional<DrbdStatus> now =
                 said.ok() ? DrbdStatus.parse(said.out(), volume.backing().keySet()) : Optional.empty();
         if (now.filter(DrbdStatus::isDetached).isEmpty()) {
@@ -219,7 +219,7 @@ final class DrbdVolume {
         return now;
     }
 
-    /** Whether DRBD remembers writes that the other side never got: the second of its identifiers is not zero. */
+    /** Whether DRBD has recorded writes that the peer lacks, as shown by a non-zero bitmap UUID. */
     boolean wroteAlone(Volume volume, Call call) throws HostException {
         return adminReplica(volume, call, "get-gi")
                 .lines()
@@ -257,7 +257,7 @@ final class DrbdVolume {
         if (backing(volume).isPresent()) {
             return new Backing(backing(volume).get(), volume);
         }
-        // The file system has all of the resource, whatever size the volume was given.
+        // The file system fills the whole resource, whatever the volume's defined size.
         long bytes = status(volume, call)
                 .map(DrbdStatus::bytes)
                 .filter(size -> size > 0)
@@ -295,7 +295,7 @@ final class DrbdVolume {
         }
     }
 
-    /** Up, and connected to nobody that was not there before. */
+    /** Brings the resource up without making any new connection. */
     DrbdStatus up(Volume volume, Call call) throws HostException {
         if (backing(volume).isPresent() && uninitialized.isSet()) {
             disk.requireSame(volume, call);
@@ -324,7 +324,7 @@ final class DrbdVolume {
         link.onHungUp();
         disk.requireSame(volume, call);
         addLayer(volume, call);
-        exec.run(call, "modprobe", "drbd"); // what fails is said by the next one
+        exec.run(call, "modprobe", "drbd"); // The next command reports any failure.
         List<String> parts = configured(volume, call).version9()
                 ? List.of("new-resource", "new-minor", "new-peer", "new-path", "peer-device-options", "attach")
                 : List.of("new-resource", "new-minor", "attach");
@@ -355,7 +355,7 @@ final class DrbdVolume {
     void hangUp(Volume volume, DrbdStatus now, Call call) throws HostException {
         link.onHungUp();
         if (!now.isStandAlone()) {
-            // Without force, a former primary would have this side outdated, and a dead one is waited for.
+            // Without --force, a former primary would mark this replica outdated, and DRBD would wait for a dead one.
             adminReplica(volume, call, "disconnect", "--force");
         }
     }
@@ -368,7 +368,7 @@ final class DrbdVolume {
         discarding = true;
     }
 
-    /** What is here is to be overwritten as a whole. A resource that is up, and has no peer, refuses to hear that. */
+    /** Marks the replica for a full resync. DRBD refuses that while the resource is up without a peer. */
     void giveUp(Volume volume, Call call) throws HostException {
         if (volume.managedDrbd().isPresent()) {
             writeMetadata(volume, false, call); // DRBD accepts any primary for new metadata.

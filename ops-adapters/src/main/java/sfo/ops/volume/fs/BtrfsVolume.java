@@ -22,12 +22,12 @@ import sfo.protocol.model.Destination;
  * directory under the volume's root.
  */
 public final class BtrfsVolume implements SnapshotVolume {
-    /** What btrfs scrub says when it found what it could not mend. */
-    private static final int UNMENDED = 3;
-    /** What btrfs scrub cancel says when none is under way. */
+    /** The exit code of btrfs scrub for uncorrectable errors. */
+    private static final int UNCORRECTABLE = 3;
+    /** The exit code of btrfs scrub cancel if no scrub is running. */
     private static final int NOT_RUNNING = 2;
 
-    /** A received subvolume has the number of the one that was sent once it is whole. */
+    /** A subvolume gets its received UUID only when it is complete. */
     private static final Pattern RECEIVED = Pattern.compile("received_uuid [0-9a-f-]{36} .*path (.+)");
 
     private final Exec exec;
@@ -66,7 +66,7 @@ public final class BtrfsVolume implements SnapshotVolume {
             throw new HostException("cannot create " + root.resolve(FOLDER) + ": " + e.getMessage(), e);
         }
         new SubvolumeTree(exec, root).snapshot(made, call);
-        // it is there after a power cut, too
+        // Make the snapshot durable.
         exec.need(call, "btrfs", "filesystem", "sync", root.toString());
     }
 
@@ -118,7 +118,7 @@ public final class BtrfsVolume implements SnapshotVolume {
         sent(to, call);
     }
 
-    private List<String> words(Destination to, String... words) {
+    private List<String> command(Destination to, String... words) {
         List<String> argv = new ArrayList<>(SnapshotVolume.at(to));
         argv.addAll(List.of(words));
         return argv;
@@ -127,7 +127,7 @@ public final class BtrfsVolume implements SnapshotVolume {
     @Override
     public List<String> sent(Destination to, Call call) throws HostException {
         List<String> names = new ArrayList<>();
-        for (String line : exec.need(call, words(to, "btrfs", "subvolume", "list", "-R", to.text()), "")
+        for (String line : exec.need(call, command(to, "btrfs", "subvolume", "list", "-R", to.text()), "")
                 .lines()
                 .toList()) {
             Matcher matcher = RECEIVED.matcher(line);
@@ -136,7 +136,7 @@ public final class BtrfsVolume implements SnapshotVolume {
             }
         }
         // btrfs lists its whole file system. That has to do where the SSH key may run nothing else.
-        Exec.Output directory = exec.run(call, words(to, "ls", "-1", to.text() + "/"), "");
+        Exec.Output directory = exec.run(call, command(to, "ls", "-1", to.text() + "/"), "");
         if (directory.ok()) {
             names.retainAll(directory.out().lines().toList());
         }
@@ -149,10 +149,11 @@ public final class BtrfsVolume implements SnapshotVolume {
         List<String> from = new ArrayList<>(List.of("btrfs", "send", "-q"));
         since.ifPresent(parent -> from.addAll(List.of("-p", path(parent).toString())));
         from.add(path(name).toString());
-        Exec.Output output = exec.pipe(call, from, words(to, "btrfs", "receive", to.text()));
+        Exec.Output output = exec.pipe(call, from, command(to, "btrfs", "receive", to.text()));
         if (!output.ok()) {
-            // a half one is never counted, but takes room; there may be none, or no way to it any more
-            Exec.Output removed = exec.run(call, words(to, "btrfs", "subvolume", "delete", to.text() + "/" + name), "");
+            // Try to free the space of a partial copy. It may not exist, or the destination may be unreachable.
+            Exec.Output removed =
+                    exec.run(call, command(to, "btrfs", "subvolume", "delete", to.text() + "/" + name), "");
             throw new HostException("cannot send snapshot " + name + " to " + to.text() + ": "
                     + output.err().strip()
                     + (removed.ok()
@@ -160,19 +161,19 @@ public final class BtrfsVolume implements SnapshotVolume {
                             : "; if a partial copy remains there, run: btrfs subvolume delete " + to.text() + "/"
                                     + name));
         }
-        exec.need(call, words(to, "btrfs", "filesystem", "sync", to.text()), "");
+        exec.need(call, command(to, "btrfs", "filesystem", "sync", to.text()), "");
     }
 
     @Override
     public void removeSent(String name, Destination to, Call call) throws HostException {
-        exec.need(call, words(to, "btrfs", "subvolume", "delete", to.text() + "/" + name), "");
+        exec.need(call, command(to, "btrfs", "subvolume", "delete", to.text() + "/" + name), "");
     }
 
     @Override
     public String setAside(List<String> names, Destination to, Call call) throws HostException {
         for (String name : names) {
             String path = to.text() + "/" + name;
-            exec.need(call, words(to, "mv", "-T", path, path + ".earlier"), "");
+            exec.need(call, command(to, "mv", "-T", path, path + ".earlier"), "");
         }
         return to.text() + "/*.earlier";
     }
@@ -180,7 +181,7 @@ public final class BtrfsVolume implements SnapshotVolume {
     @Override
     public String scrub(Call call) throws HostException {
         Exec.Output output = exec.run(call, "btrfs", "scrub", "start", "-B", "-R", root.toString());
-        if (!output.ok() && output.exit() != UNMENDED) {
+        if (!output.ok() && output.exit() != UNCORRECTABLE) {
             throw new HostException("btrfs scrub exited with " + output.exit() + ": "
                     + (output.err().isBlank() ? output.out() : output.err()).strip());
         }
@@ -192,7 +193,7 @@ public final class BtrfsVolume implements SnapshotVolume {
         long mended = count(output.out(), "corrected_errors");
         String bytes =
                 (count(output.out(), "data_bytes_scrubbed") + count(output.out(), "tree_bytes_scrubbed")) + " bytes";
-        if (errors > mended || output.exit() == UNMENDED) {
+        if (errors > mended || output.exit() == UNCORRECTABLE) {
             throw new HostException(errors + " errors, " + mended + " repaired, in " + bytes
                     + "; find the affected files in the kernel log (dmesg) and restore them from a backup");
         }
@@ -208,7 +209,7 @@ public final class BtrfsVolume implements SnapshotVolume {
                 .sum();
     }
 
-    /** A kill does not end it: the kernel goes on for the one that was killed. */
+    /** Cancels the scrub explicitly, because it continues in the kernel after its process is killed. */
     @Override
     public void endScrub(Call call) throws HostException {
         Exec.Output output = exec.run(call, "btrfs", "scrub", "cancel", root.toString());

@@ -31,10 +31,10 @@ import sfo.protocol.model.Claim;
 public final class ClaimFile {
     private static final String FOLDER = ".sfo";
     private static final String FILE = "claim";
-    /** JSON follows. */
+    /** The prefix of the second name, which is followed by the claim as JSON. */
     private static final String SECOND_NAME = FILE + "=";
 
-    /** Bytes that a disk writes whole or not at all; blanks fill them. */
+    /** The file is padded with spaces to one sector, which a disk writes atomically. */
     private static final int SECTOR = 512;
 
     /**
@@ -59,7 +59,7 @@ public final class ClaimFile {
 
     private ClaimFile() {}
 
-    /** The highest that the volume has met. */
+    /** The highest claim that the volume has seen. */
     public static Optional<Claim> read(Path point) throws HostException {
         Path file = point.resolve(FOLDER).resolve(FILE);
         try {
@@ -97,7 +97,7 @@ public final class ClaimFile {
                 .filter(handle -> stable && !handle.isEmpty());
     }
 
-    /** On disk when it returns. */
+    /** Stores the claim durably. */
     public static void write(Path point, Claim claim) throws HostException {
         Path folder = point.resolve(FOLDER);
         try {
@@ -123,11 +123,12 @@ public final class ClaimFile {
         }
     }
 
-    /** False where the file is there, and there is no room to change it. */
+    /** Returns false if the file exists and there is no space to change it. */
     private static boolean tryWrite(Path file, Claim claim, Optional<String> handle) throws IOException {
         try {
             if (Files.exists(file) && Files.size(file) == SECTOR) {
-                // SYNC for an agent that is killed between the two: the next one would find it, and not flush it
+                // SYNC covers a kill between the write and the flush: the next agent would see the claim and not flush
+                // it.
                 try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.SYNC)) {
                     Channels.newOutputStream(channel).write(sector(claim, handle));
                     channel.force(true);

@@ -18,7 +18,7 @@ public final class CreatedDirectories {
         }
     }
 
-    /** The nearest one that is there. */
+    /** The mount point or its nearest existing ancestor. */
     public static Path nearest(Path point) {
         Path folder = point;
         while (!Files.exists(folder) && folder.getParent() != null) {
@@ -27,7 +27,7 @@ public final class CreatedDirectories {
         return folder;
     }
 
-    /** Removes those below {@code wasThere}, the nearest one of before. */
+    /** Removes the directories below {@code wasThere}, the earlier result of {@link #nearest}. */
     static void remove(Path point, String wasThere) throws HostException {
         if (wasThere.isEmpty()) {
             return;

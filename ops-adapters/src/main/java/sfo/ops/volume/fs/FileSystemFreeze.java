@@ -27,7 +27,7 @@ public final class FileSystemFreeze {
 
     /** Work that takes longer than a few seconds continues on the thawed file system. A pool is not frozen. */
     public synchronized <T> T during(Call call, Suspension.Work<T> work) throws HostException {
-        // any other is a bind mount of it
+        // Any further mounts are bind mounts of the first.
         Optional<Mounts.Mount> mount = Mounts.of(disk.get()).stream().findFirst();
         if (mount.isEmpty()) {
             return work.run();

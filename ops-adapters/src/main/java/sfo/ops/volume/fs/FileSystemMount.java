@@ -94,7 +94,7 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
         refuseMereFolder(disk);
         Optional<Mounts.Mount> mount = Mounts.at(point);
         if (mount.isPresent() && (isDeadOf(mount.get(), disk) || isBroken(mount.get(), disk))) {
-            Mounts.unmount(exec, point, call); // what is left of a front daemon that died, or of an error below it
+            Mounts.unmount(exec, point, call); // Left by a dead front daemon or an I/O error.
             mount = Optional.empty();
         }
         if (mount.isPresent() && !isOf(mount.get(), disk)) {
@@ -146,7 +146,7 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
     @Override
     public void revert(MountedVolume resource, Facts before, Call call) throws HostException {
         if (before.get("mounted").equals("yes") && !before.get("served").equals("yes")) {
-            return; // it was mounted before, and whoever had it goes on with it
+            return; // It was mounted before the step, so leave it mounted.
         }
         Path point = Path.of(resource.mountPoint());
         Path disk = disk(resource);
@@ -158,11 +158,13 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
             }
             Mounts.unmount(exec, point, call);
         }
-        Mounts.awaitFree(exec, disk, call); // also when an earlier revert unmounted it, and then failed
+        Mounts.awaitFree(exec, disk, call); // Also needed if an earlier revert failed after the unmount.
         CreatedDirectories.remove(point, before.get("folder"));
     }
 
-    /** A loop device over the file of a front daemon that is gone: the kernel cannot name that file any more. */
+    /**
+     * Whether the mount is a loop device over a dead front daemon's file, whose path the kernel can no longer report.
+     */
     private static boolean isDeadOf(Mounts.Mount mount, Path disk) {
         String file = mount.file().orElse("");
         return mount.source().startsWith("/dev/loop")
@@ -185,7 +187,7 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
         }
     }
 
-    /** What is left where a dataset was mounted is a folder of the system disk. */
+    /** Refuses the empty mount point of an unmounted dataset, which is a directory on the system disk. */
     private static void refuseMereFolder(Path disk) throws HostException {
         try {
             if (Files.isDirectory(disk)

@@ -16,7 +16,7 @@ import sfo.protocol.model.Volume;
 
 /** Creates a file system with the standard directories of a volume. */
 public final class FileSystems {
-    /** What blkid says when it finds nothing. */
+    /** The exit code of blkid if it finds no signature. */
     private static final int NOTHING_FOUND = 2;
 
     /** The versions from 1.47 on. */
@@ -24,7 +24,10 @@ public final class FileSystems {
 
     private FileSystems() {}
 
-    /** As {@link #make}; one that is there already, and of that type, is kept with all that is in it. A pool is only made anew. */
+    /**
+     * Like {@link #make}, but keeps an existing file system of the same type with its data. An existing pool is never
+     * reused.
+     */
     public static void makeIfNone(Exec exec, Path disk, String group, Volume volume, Path point, Call call)
             throws HostException {
         if (volume.hasPool()) {
@@ -38,7 +41,7 @@ public final class FileSystems {
         }
     }
 
-    /** @param point where it is mounted for a moment; made and removed */
+    /** @param point a temporary mount point, which is created and removed */
     public static void make(Exec exec, Path disk, Volume.FileSystem type, Path point, Call call) throws HostException {
         make(exec, disk, type, point, false, call);
     }
@@ -46,7 +49,7 @@ public final class FileSystems {
     /** @param zeroed whether the disk reads as zeros, so that ext4 need not write 1.6% of it in the background */
     public static void make(Exec exec, Path disk, Volume.FileSystem type, Path point, boolean zeroed, Call call)
             throws HostException {
-        Mounts.unmount(exec, point, call); // of a format that was cut off
+        Mounts.unmount(exec, point, call); // Left by an interrupted format.
         needEmpty(exec, disk, call);
         List<String> argv = new ArrayList<>(
                 switch (type) {
@@ -80,7 +83,7 @@ public final class FileSystems {
         return supported ? "nodiscard,assume_storage_prezeroed=1" : "nodiscard";
     }
 
-    /** @throws HostException if there is anything on it that anybody would know */
+    /** @throws HostException if the disk has any known signature */
     static void needEmpty(Exec exec, Path disk, Call call) throws HostException {
         Exec.Output probe = exec.run(call, "blkid", "--probe", disk.toString());
         if (probe.exit() != NOTHING_FOUND) {
@@ -93,7 +96,7 @@ public final class FileSystems {
         return Files.isDirectory(root.resolve("data")) && Files.isDirectory(root.resolve(".sfo"));
     }
 
-    /** What every volume has: a folder for everybody's data, and the product's own. */
+    /** Creates the standard directories: the world-writable {@code data} and the private {@code .sfo}. */
     public static void folders(Path root) throws IOException {
         Files.createDirectories(root.resolve("data"));
         Files.setPosixFilePermissions(root.resolve("data"), PosixFilePermissions.fromString("rwxrwxrwx"));

@@ -14,7 +14,10 @@ import sfo.protocol.model.Volume;
  * that: xfs_repair never replays, and e2fsck clears a damaged journal without asking, even with {@code -p}.
  */
 record LogReplay(Exec exec, Volume volume, String disk, Path point) {
-    /** How mount words EUCLEAN, EBADMSG, EIO and EINVAL. It also fails for lack of memory, a module or a loop device. */
+    /**
+     * The messages of mount for EUCLEAN, EBADMSG, EIO and EINVAL. It also fails for lack of memory, a module or a loop
+     * device.
+     */
     private static final Pattern DAMAGE = Pattern.compile(
             "Structure needs cleaning|Bad message|can't read superblock|Input/output error|bad superblock");
 

@@ -19,7 +19,7 @@ public final class MountedVolumes implements Place {
     private final BiFunction<String, String, Path> mountPoints;
     private final Below below;
 
-    /** Who takes snapshots of a volume's blocks, if anybody does. */
+    /** Provides block-level snapshots of a volume, if its engine has them. */
     @FunctionalInterface
     public interface Below {
         Optional<Snapshots> of(String group, String volume) throws HostException;

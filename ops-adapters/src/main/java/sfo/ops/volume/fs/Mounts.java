@@ -30,8 +30,8 @@ public final class Mounts {
     /**
      * One mount.
      *
-     * @param file what the loop device below it reads, or the device itself
-     * @param root what of the file system is mounted there: {@code /} for all of it
+     * @param file the backing file of its loop device, or the device itself
+     * @param root the mounted directory within the file system, usually {@code /}
      */
     public record Mount(Path point, String type, String source, Optional<String> file, boolean readOnly, String root) {}
 
@@ -54,7 +54,7 @@ public final class Mounts {
         return mounts;
     }
 
-    /** By the file system's own options: it may have made itself read-only after an error. */
+    /** Checks the superblock options, which show a file system that has become read-only after an error. */
     private static boolean isReadOnly(String options) {
         return Stream.of(options.split(",", -1)).anyMatch(List.of("ro", "emergency_ro", "shutdown")::contains);
     }
@@ -69,7 +69,7 @@ public final class Mounts {
         return all().stream().filter(m -> m.point().equals(real)).toList();
     }
 
-    /** As the kernel names it: a folder above may be a link. */
+    /** Resolves symbolic links in the parent directory, to match the paths in the mount table. */
     static Path real(Path point) {
         Path above = point.getParent();
         try {
@@ -94,7 +94,7 @@ public final class Mounts {
     static void mount(Exec exec, Path disk, Volume.FileSystem type, boolean copy, Path point, Call call)
             throws HostException {
         if (Files.isDirectory(disk)) {
-            // a subvolume or dataset, which reading alone shall not change
+            // A subvolume or dataset. With noatime, reads do not change it.
             exec.need(call, "mount", "--bind", "-o", "noatime", disk.toString(), point.toString());
         } else {
             String options = "noatime" + (copy && type == Volume.FileSystem.XFS ? ",nouuid" : "");
@@ -123,7 +123,7 @@ public final class Mounts {
         exec.need(call, "mount", "-t", name, "-o", (file ? "loop," : "") + options, disk.toString(), point.toString());
     }
 
-    /** A FUSE file whose daemon died stays as a dead mount until it is taken away. */
+    /** Removes the stale mount that a dead FUSE daemon leaves behind. */
     public static void clearDead(Exec exec, Path disk, Call call) throws HostException {
         while (at(disk).isPresent()) {
             exec.need(call, "umount", "--lazy", disk.toString());
@@ -136,7 +136,8 @@ public final class Mounts {
         List<Mount> there = stack(point);
         while (!there.isEmpty()) {
             Mount top = there.get(there.size() - 1);
-            // nobody shall wait for a disk who only wants to be rid of it; but where it stays, so may its writers
+            // Fail a dead device's requests so that the unmount does not hang. If the mount is busy and will stay, let
+            // its writers keep waiting.
             if (NbdDevices.HOST.isDead(top.source()) && users(point).isEmpty()) {
                 NbdDevices.fail(Path.of(top.source()));
             }
@@ -177,7 +178,7 @@ public final class Mounts {
         }
     }
 
-    /** Waits until no loop device reads {@code disk} that is mounted nowhere here. */
+    /** Waits until the kernel has released the unmounted loop devices over {@code disk}. */
     static void awaitFree(Exec exec, Path disk, Call call) throws HostException {
         try (DirectoryStream<Path> loops = Files.newDirectoryStream(Path.of("/sys/block"), "loop*")) {
             for (Path loop : loops) {
@@ -196,7 +197,7 @@ public final class Mounts {
         return all().stream().noneMatch(m -> m.source().equals(source));
     }
 
-    /** Who keeps a file system busy, for people: processes by name and number, mounts below it. */
+    /** Describes the processes and mounts that keep a file system busy. */
     static String holders(Path point) throws HostException {
         List<String> found = users(point);
         return found.isEmpty()
@@ -213,7 +214,7 @@ public final class Mounts {
             return loopFile(source);
         }
         try {
-            return Optional.of(Path.of(source).toRealPath().toString()); // device mapper's are links
+            return Optional.of(Path.of(source).toRealPath().toString()); // Device-mapper names are links.
         } catch (IOException gone) {
             return Optional.of(source);
         }

@@ -88,7 +88,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
         return facts.get("mounted").equals("yes") && facts.get("claim").equals(Json.text(resource.claim()));
     }
 
-    /** What of it is not as {@link #apply} leaves it; empty if all is. */
+    /** How the pool differs from the result of {@link #apply}; empty if it does not. */
     private String flaw(Zfs.Pool pool, ImportedPool resource, Call call) throws HostException {
         Path point = Path.of(resource.mountPoint());
         if (!isPlaced(pool, resource)) {
@@ -131,7 +131,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
                         + "; expected pool " + name + ", which is created with the volume (sfo cdp create)"));
         Optional<Zfs.Pool> ours = ours(pools, Optional.of(guid), resource);
         if (ours.isPresent() && !isPlaced(ours.get(), resource)) {
-            zfs.export(ours.get().name(), point, call); // imported by hand, with another name or below another folder
+            zfs.export(ours.get().name(), point, call); // It was imported under another name or root.
             ours = Optional.empty();
         }
         boolean imports = ours.isEmpty();
@@ -153,7 +153,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
         mount(name, point, call);
     }
 
-    /** After its front device was gone for a while. */
+    /** Resumes a pool that was suspended while its device was unavailable. */
     private void resume(Zfs.Pool pool, Call call) throws HostException {
         if (zfs.isSuspended(pool, call)) {
             try {
@@ -187,7 +187,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
         }
     }
 
-    /** Its root at the point, what belongs below it there, and nothing elsewhere. */
+    /** Mounts the root dataset at {@code point} and the datasets that belong below it, and no others. */
     private void mount(String name, Path point, Call call) throws HostException {
         String inside = "/" + point.getFileName();
         Path altRoot = Optional.ofNullable(point.getParent()).orElse(Path.of("/"));
@@ -221,7 +221,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
         }
     }
 
-    /** What the import made for it. */
+    /** Removes a directory that the import created, unless it is in use. */
     private static void removeEmpty(Path folder) throws HostException {
         try {
             Files.deleteIfExists(folder);
@@ -235,7 +235,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
     @Override
     public void revert(ImportedPool resource, Facts before, Call call) throws HostException {
         if (before.get("mounted").equals("yes") && !before.get("served").equals("yes")) {
-            return; // it was imported before, and whoever had it goes on with it
+            return; // It was imported before the step, so leave it imported.
         }
         Path point = Path.of(resource.mountPoint());
         Optional<Zfs.Pool> ours = ours(zfs.pools(call), guid(resource, call), resource);
@@ -250,7 +250,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
         CreatedDirectories.remove(point, before.get("folder"));
     }
 
-    /** By its guid; where its device cannot say that any more, by its name and place. */
+    /** Finds the volume's pool by GUID or, if its label is unreadable, by name and alternate root. */
     private Optional<Zfs.Pool> ours(List<Zfs.Pool> pools, Optional<String> guid, ImportedPool resource) {
         return pools.stream()
                 .filter(pool -> guid.isPresent() ? pool.guid().equals(guid.get()) : isPlaced(pool, resource))

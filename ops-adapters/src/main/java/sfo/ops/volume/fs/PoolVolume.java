@@ -15,7 +15,7 @@ import sfo.protocol.model.Destination;
 /** A dataset of an imported ZFS pool with its descendants, or a whole pool with all its datasets. */
 public final class PoolVolume implements SnapshotVolume {
     /** zfs-fuse has no command that waits for a scrub. */
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     private final Exec exec;
     private final Zfs zfs;
@@ -31,7 +31,7 @@ public final class PoolVolume implements SnapshotVolume {
         this.pool = root.split("/", 2)[0];
     }
 
-    /** The ZFS that the destination is of. */
+    /** The ZFS of the destination's host. */
     private Zfs at(Destination to) {
         return to.host().isPresent() ? new Zfs(exec, SnapshotVolume.at(to)) : zfs;
     }
@@ -41,7 +41,7 @@ public final class PoolVolume implements SnapshotVolume {
         return of(root, zfs.snapshots(root, call));
     }
 
-    /** Names of those of one dataset itself. */
+    /** The names of the dataset's own snapshots, without those of its descendants. */
     private static List<String> of(String dataset, List<String> snapshots) {
         return snapshots.stream()
                 .filter(snapshot -> snapshot.startsWith(dataset + "@"))
@@ -95,7 +95,10 @@ public final class PoolVolume implements SnapshotVolume {
         return children;
     }
 
-    /** zfs-fuse shows none, and OpenZFS mounts each when it is looked into: that would be one more to export. */
+    /**
+     * Always empty: zfs-fuse does not expose snapshots, and OpenZFS mounts them on access, which gets in the way of an
+     * export.
+     */
     @Override
     public Optional<Path> folder(String name) {
         return Optional.empty();
@@ -122,7 +125,7 @@ public final class PoolVolume implements SnapshotVolume {
         return there.isThere(to.text(), call) ? of(to.text(), there.snapshots(to.text(), call)) : List.of();
     }
 
-    /** Without properties: one with its mount point would be mounted over the volume's, where the pool is imported again. */
+    /** Sends no properties, because a copy with the same mountpoint would cover the volume at the next import. */
     @Override
     public void send(String name, Optional<String> since, Destination to, Call call) throws HostException {
         Zfs there = at(to);
@@ -135,7 +138,7 @@ public final class PoolVolume implements SnapshotVolume {
                 String into = to.text() + dataset.substring(root.length());
                 zfs.send(snapshot, from, there, into, call);
                 if (dataset.equals(root) && from.isEmpty()) {
-                    // a change there would refuse the next one
+                    // A change at the destination would make the next incremental receive fail.
                     there.set("readonly", "on", into, call);
                 }
             }
@@ -160,7 +163,7 @@ public final class PoolVolume implements SnapshotVolume {
         Zfs.Scrub scrub = zfs.scrub(pool, call);
         while (scrub.underWay()) {
             call.check("scrubbing pool " + pool);
-            LockSupport.parkNanos(LOOK.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             scrub = zfs.scrub(pool, call);
         }
         if (!scrub.clean()) {

@@ -28,7 +28,10 @@ import sfo.ops.exec.Tools;
  * support. Pools are identified by their GUID, which is also stored on the device, because names are not unique.
  */
 public final class Zfs {
-    /** Pools are imported with {@code -R}, the folder of the volume's mount point: nothing of one is mounted outside of it. */
+    /**
+     * An imported pool. Its alternate root ({@code -R}) is the parent of the volume's mount point, so no dataset is
+     * mounted outside that.
+     */
     public record Pool(String name, String guid, String altRoot, String health) {}
 
     /** A file system of a pool; {@code mountPoint} is a path, or {@code none} or {@code legacy}. */
@@ -38,7 +41,7 @@ public final class Zfs {
         }
     }
 
-    /** Bytes of a stream that has only its begin and its end. */
+    /** The size of a send stream that has only its begin and end records. */
     private static final int NO_CHANGES = 2 * 312;
 
     private static final Duration ANSWERS = Duration.ofSeconds(5);
@@ -52,13 +55,17 @@ public final class Zfs {
     private final Exec exec;
     private final List<String> within;
 
-    /** @param within the words before each command; none but in tests, which have a daemon in a namespace of its own */
+    /** @param within a prefix for each command, with which tests enter their own daemon's namespace */
     public Zfs(Exec exec, List<String> within) {
         this.exec = exec;
         this.within = List.copyOf(within);
     }
 
-    /** What this host lacks for it; {@code others} by tool, the package that has it. */
+    /**
+     * The missing prerequisites of ZFS.
+     *
+     * @param others further required tools, each with its package
+     */
     public List<Lack> lacks(Map<String, String> others) {
         String either = "zfsutils-linux (or zfs-fuse, without a kernel module)";
         Map<String, String> tools = new HashMap<>(others);
@@ -85,7 +92,10 @@ public final class Zfs {
         return exec.need(call, words(words), "");
     }
 
-    /** As {@link #need}, of a dataset that was just unmounted, or read: zfs-fuse notices that somewhat later. */
+    /**
+     * Like {@link #need}, but retries while the dataset is busy. zfs-fuse releases a dataset some time after its last
+     * use.
+     */
     public void needFree(Call call, String... words) throws HostException {
         long patience = System.nanoTime() + Mounts.BUSY_RETRY.toNanos();
         for (Exec.Output output = run(call, words); !output.ok(); output = run(call, words)) {
@@ -99,7 +109,11 @@ public final class Zfs {
         }
     }
 
-    /** Those that are imported on this host. @throws HostException also if its ZFS does not answer */
+    /**
+     * The imported pools.
+     *
+     * @throws HostException also if ZFS does not respond
+     */
     public List<Pool> pools(Call call) throws HostException {
         List<Pool> pools = new ArrayList<>();
         for (String[] f : table(4, call, "zpool", "list", "-H", "-o", "name,guid,altroot,health")) {
@@ -131,7 +145,7 @@ public final class Zfs {
         return datasets;
     }
 
-    /** Starts one whose output, or input, is more than memory holds. */
+    /** Starts a command whose input or output is too large for memory. */
     public Streaming stream(String... words) throws HostException {
         return exec.stream(words(words));
     }
@@ -159,7 +173,7 @@ public final class Zfs {
 
     /** The guid of the pool that a device is labelled for, whether it is imported or not. */
     Optional<String> labelled(Path disk, Call call) throws HostException {
-        // its exit code differs between versions where there is no label
+        // Ignore the exit code, which differs between versions if there is no label.
         Matcher label = LABEL.matcher(run(call, "zdb", "-l", disk.toString()).out());
         return label.find() ? Optional.of(label.group(1)) : Optional.empty();
     }
@@ -180,14 +194,14 @@ public final class Zfs {
     }
 
     /**
-     * Imports it under that name from the disk alone. Without {@code -f} first: only where ZFS says that another host had
-     * it last is it forced, since whoever asks holds the claim, and the device is written by nobody else.
+     * Imports the pool from this disk only, under the given name. Uses {@code -f} only if ZFS reports that another host
+     * used it last, which is safe because the caller owns the claim.
      */
     void importPool(Path disk, String guid, String name, Path altRoot, Call call) throws HostException {
         // OpenZFS cannot open a file for a pool that was created on a block device.
         boolean needsDevice = Files.isRegularFile(disk)
                 && PoolLabel.read(this, disk, call).filter(PoolLabel::onDevice).isPresent();
-        Path only = alone(needsDevice ? LoopDevices.attach(exec, disk, call) : disk, name, call);
+        Path only = privateNode(needsDevice ? LoopDevices.attach(exec, disk, call) : disk, name, call);
         Exec.Output output = importPool(false, only, guid, name, altRoot, call);
         if (!output.ok() && isForeign(output.err())) {
             call.progress()
@@ -200,10 +214,10 @@ public final class Zfs {
     }
 
     /**
-     * The disk in a folder without others. In /dev ZFS would find the pool on what lies below DRBD too, and would partition a
-     * disk that it knows by its name.
+     * Gives the device a node in a directory of its own. In /dev, ZFS would also find the pool on DRBD's backing disk,
+     * and would partition a disk whose name it recognises.
      */
-    private Path alone(Path disk, String pool, Call call) throws HostException {
+    private Path privateNode(Path disk, String pool, Call call) throws HostException {
         if (Files.isRegularFile(disk)) {
             return disk;
         }
@@ -239,7 +253,7 @@ public final class Zfs {
         }
     }
 
-    /** Of a pool that is not imported. */
+    /** Removes the private device node of a pool that is not imported. */
     void forgetDevice(String pool) throws HostException {
         try {
             Files.deleteIfExists(deviceFolder(pool).resolve("disk"));
@@ -260,13 +274,16 @@ public final class Zfs {
         return run(call, words.toArray(String[]::new));
     }
 
-    /** A foreign host id, in the words of zfs-fuse and old OpenZFS, and in those of today. */
+    /**
+     * Whether the error reports a foreign host ID. Current OpenZFS words that differently from zfs-fuse and older
+     * versions.
+     */
     private static boolean isForeign(String words) {
         return words.contains("may be in use from other system")
                 || words.contains("was previously in use from another system");
     }
 
-    /** What the import's words mean, and what mends it. */
+    /** Explains an import error and its remedy. */
     private static String refusal(String name, String words) {
         String said = "cannot import pool " + name + ": " + words.strip().replaceAll("\\s+", " ");
         if (words.contains("hostid is not set")) {
@@ -281,7 +298,7 @@ public final class Zfs {
         return said;
     }
 
-    /** Ends the import, with all that is mounted of it; patient with those who just let go. */
+    /** Unmounts and exports the pool, retrying briefly while it is busy. */
     void export(String name, Path point, Call call) throws HostException {
         long patience = System.nanoTime() + Mounts.BUSY_RETRY.toNanos();
         for (Exec.Output output = run(call, "zpool", "export", name);
@@ -298,7 +315,7 @@ public final class Zfs {
         }
     }
 
-    /** Whether its device failed under it, and it waits for it to come back. */
+    /** Whether the pool's I/O is suspended after a device failure. */
     boolean isSuspended(Pool pool, Call call) throws HostException {
         return pool.health().equals("SUSPENDED")
                 || need(call, "zpool", "status", pool.name()).contains("in response to IO failures");
@@ -316,18 +333,18 @@ public final class Zfs {
         need(call, "zfs", "unmount", dataset);
     }
 
-    /** Durable when it returns. */
+    /** Sets a property durably. */
     public void set(String property, String value, String dataset, Call call) throws HostException {
         need(call, "zfs", "set", property + "=" + value, dataset);
     }
 
-    /** Empty if it was never set. */
+    /** A property's value; empty if it is not set. */
     public String get(String property, String dataset, Call call) throws HostException {
         return find(property, dataset, call)
                 .orElseThrow(() -> new HostException("dataset " + dataset + " does not exist; see: zfs list"));
     }
 
-    /** As {@link #get}; nothing if there is no such dataset. */
+    /** Like {@link #get}; empty if the dataset does not exist. */
     public Optional<String> find(String property, String dataset, Call call) throws HostException {
         Exec.Output output = run(call, "zfs", "get", "-H", "-o", "value", property, dataset);
         if (output.ok() || output.err().contains("does not exist")) {
@@ -337,7 +354,7 @@ public final class Zfs {
                 "cannot inspect dataset " + dataset + ": " + output.err().strip());
     }
 
-    /** Of a property that only later versions have, and of a dataset that may not be there yet. */
+    /** A property's value; empty if this ZFS lacks the property or the dataset does not exist. */
     public Optional<String> ifKnown(String property, String dataset, Call call) throws HostException {
         Exec.Output output = run(call, "zfs", "get", "-H", "-o", "value", property, dataset);
         if (!output.ok() && Stream.of("invalid property", "does not exist").noneMatch(output.err()::contains)) {
@@ -347,7 +364,7 @@ public final class Zfs {
         return output.ok() ? Optional.of(output.out().strip()) : Optional.empty();
     }
 
-    /** Bytes, or seconds since 1970. */
+    /** A numeric property, in bytes or in seconds since the epoch. */
     public long number(String property, String dataset, Call call) throws HostException {
         String value = need(call, "zfs", "get", "-H", "-p", "-o", "value", property, dataset)
                 .strip();
@@ -358,7 +375,7 @@ public final class Zfs {
         return Long.parseLong(value);
     }
 
-    /** Whether it keeps what came of a stream that is cut off. Source: zfs-receive(8), {@code -s}. */
+    /** Whether the pool can resume an interrupted receive; see {@code -s} in zfs-receive(8). */
     public boolean resumes(String pool, Call call) throws HostException {
         return run(call, "zpool", "get", "-H", "-o", "value", "feature@extensible_dataset", pool)
                 .out()
@@ -370,18 +387,20 @@ public final class Zfs {
         return find("type", dataset, call).isPresent();
     }
 
-    /** {@code DATASET@NAME} of all snapshots of a dataset and of those below it, what is above first. */
+    /** The full names of the snapshots of a dataset and its descendants, parents first. */
     public List<String> snapshots(String dataset, Call call) throws HostException {
         String all = need(call, "zfs", "list", "-H", "-r", "-t", "snapshot", "-o", "name", dataset);
         return all.lines().filter(line -> line.contains("@")).toList();
     }
 
-    /** Of the dataset and of all below it, at one moment; durable when it returns. */
+    /** Takes an atomic, durable snapshot of a dataset and its descendants. */
     void snapshot(String name, Call call) throws HostException {
         need(call, "zfs", "snapshot", "-r", name);
     }
 
-    /** Of the dataset and of all below it. A dataset is never named here: that would go, too. */
+    /**
+     * Destroys a snapshot recursively. Rejects a dataset's name, because the same command would destroy the dataset.
+     */
     void destroySnapshot(String name, Call call) throws HostException {
         if (!name.contains("@")) {
             throw new IllegalArgumentException(name + " is not a snapshot");
@@ -389,7 +408,7 @@ public final class Zfs {
         need(call, "zfs", "destroy", "-r", name);
     }
 
-    /** Sends a snapshot, or what changed since another of the same dataset; it is mounted nowhere. */
+    /** Sends a full or incremental snapshot. The received dataset is not mounted. */
     void send(String snapshot, Optional<String> since, Zfs there, String into, Call call) throws HostException {
         List<String> from = new ArrayList<>(within);
         from.addAll(List.of("zfs", "send"));
@@ -408,7 +427,7 @@ public final class Zfs {
         }
     }
 
-    /** Whether a snapshot has anything that an earlier one of the same dataset lacks, or the other way round. */
+    /** Whether two snapshots of a dataset differ. */
     public boolean differ(String earlier, String later, Call call) throws HostException {
         List<String> next = List.of("od", "-An", "-tx1", "-j", String.valueOf(NO_CHANGES), "-N", "1");
         Exec.Output output = exec.pipe(call, words("zfs", "send", "-i", earlier, later), next);
@@ -423,12 +442,12 @@ public final class Zfs {
     /**
      * The last scrub of a pool.
      *
-     * @param clean whether it has ended, and found nothing that it could not mend
-     * @param text what ZFS says of it
+     * @param clean whether it finished without uncorrectable errors
+     * @param text the summary from zpool status
      */
     record Scrub(boolean underWay, boolean clean, String text) {}
 
-    /** One that is under way already goes on. */
+    /** Starts a scrub unless one is running. */
     void beginScrub(String pool, Call call) throws HostException {
         Exec.Output output = run(call, "zpool", "scrub", pool);
         if (!output.ok() && !output.err().contains("currently scrubbing")) {
@@ -443,15 +462,17 @@ public final class Zfs {
 
     Scrub scrub(String pool, Call call) throws HostException {
         String status = need(call, "zpool", "status", pool);
-        // "scrub: scrub completed after 0h1m with 0 errors on …", or of today "scan: scrub repaired 0B in … with 0
-        // errors on …"
-        String scan = said(status, "scan:").or(() -> said(status, "scrub:")).orElse("");
-        String errors = said(status, "errors:").orElse("");
+        // Older ZFS prints "scrub: scrub completed after 0h1m with 0 errors on …", and newer ZFS "scan: scrub repaired
+        // 0B in … with 0 errors on …".
+        String scan = statusField(status, "scan:")
+                .or(() -> statusField(status, "scrub:"))
+                .orElse("");
+        String errors = statusField(status, "errors:").orElse("");
         boolean clean = scan.contains(" with 0 errors") && errors.startsWith("No known data errors");
         return new Scrub(scan.contains("in progress"), clean, scan + (clean ? "" : "; " + errors));
     }
 
-    private static Optional<String> said(String status, String what) {
+    private static Optional<String> statusField(String status, String what) {
         return status.lines()
                 .map(String::strip)
                 .filter(line -> line.startsWith(what))
@@ -460,9 +481,10 @@ public final class Zfs {
     }
 
     /**
-     * Makes a pool with the folders that every volume has, and exports it.
+     * Creates a pool with a volume's standard directories, and exports it.
      *
-     * @param point where it is mounted for a moment, in a folder of its own; made and removed with that. It keeps the last name
+     * @param point a temporary mount point, which is created and removed with its parent; its last component becomes
+     *     the pool's mountpoint
      */
     public void format(Path disk, String name, Path point, Call call) throws HostException {
         Optional<String> cutOff = labelled(disk, call);
@@ -483,7 +505,7 @@ public final class Zfs {
                 "-m",
                 "/" + last,
                 name,
-                alone(disk, name, call).toString()));
+                privateNode(disk, name, call).toString()));
         need(call, words.toArray(String[]::new));
         try {
             set("atime", "off", name, call);

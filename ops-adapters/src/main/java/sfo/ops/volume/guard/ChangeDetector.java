@@ -24,7 +24,7 @@ public final class ChangeDetector {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeDetector.class);
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
-    /** A slower disk is compared instead. */
+    /** The time limit for taking a stamp. A slower disk is compared with its replica instead. */
     private static final Duration STAMPING = Duration.ofSeconds(5);
 
     private final Exec exec;
@@ -43,7 +43,7 @@ public final class ChangeDetector {
         watcher = new GuardProcess(exec, "watch", run);
     }
 
-    /** For any thread. */
+    /** May be called on any thread. */
     public Trust trust() {
         if (Files.exists(changed.file())) {
             return Trust.CHANGED;

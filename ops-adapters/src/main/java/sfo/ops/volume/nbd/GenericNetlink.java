@@ -11,7 +11,7 @@ import java.util.OptionalInt;
 public final class GenericNetlink {
     private static final short ERROR = 2;
     private static final short REQUEST_AND_ACKNOWLEDGE = 1 | 4;
-    /** Of netlink's message, and of generic netlink's in it. */
+    /** The combined size of the netlink and generic netlink headers. */
     private static final int HEADERS = 16 + 4;
 
     private static final int CONTROL = 16;
@@ -32,7 +32,7 @@ public final class GenericNetlink {
         }
     }
 
-    /** What a command is told; each has a type, and a length that is a multiple of four. */
+    /** A command's attributes. Each has a type, and is padded to a multiple of four bytes. */
     public static final class Attributes {
         private final ByteBuffer all = ByteBuffer.allocate(1024).order(ByteOrder.nativeOrder());
 
@@ -74,7 +74,7 @@ public final class GenericNetlink {
 
     private GenericNetlink() {}
 
-    /** The number of a module that is loaded, and can be reached from this thread's network namespace. */
+    /** The family ID of a loaded module that this thread's network namespace can reach. */
     public static OptionalInt family(String name) throws IOException {
         try {
             return command(CONTROL, GET_FAMILY, new Attributes().text(FAMILY_NAME, name), FAMILY_ID);
@@ -87,16 +87,16 @@ public final class GenericNetlink {
     }
 
     /**
-     * Returns when it is done.
+     * Runs a command and waits for its acknowledgement.
      *
-     * @param answer the type of the number that is wanted of the module's answer, if it gives one
+     * @param answer the type of the numeric attribute to return from the reply
      * @throws Refused with the kernel's reason
      */
     public static OptionalInt command(int family, int command, Attributes attributes, int answer) throws IOException {
         return number(ask(family, command, attributes), answer);
     }
 
-    /** The answer, which comes before the acknowledgement; empty if that is all. */
+    /** Returns the reply that precedes the acknowledgement; empty if there is none. */
     private static ByteBuffer ask(int family, int command, Attributes attributes) throws IOException {
         byte[] told = attributes.bytes();
         ByteBuffer message = ByteBuffer.allocate(HEADERS + told.length).order(ByteOrder.nativeOrder());
@@ -125,7 +125,7 @@ public final class GenericNetlink {
         }
     }
 
-    /** Shorter ones are filled up with zeros. */
+    /** Reads a numeric attribute. Values shorter than four bytes are zero-padded. */
     private static OptionalInt number(ByteBuffer answer, int type) {
         int at = HEADERS;
         while (at + 8 <= answer.limit()) {

@@ -53,7 +53,7 @@ public final class KernelSocket implements AutoCloseable {
         this.fd = fd;
     }
 
-    /** To modules of the kernel. */
+    /** Opens a generic netlink socket. */
     static KernelSocket netlink() throws IOException {
         return new KernelSocket(opened(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC));
     }
@@ -62,7 +62,7 @@ public final class KernelSocket implements AutoCloseable {
         return new KernelSocket(opened(AF_NETLINK, SOCK_RAW, NETLINK_NETFILTER));
     }
 
-    /** @throws IOException if nobody listens there */
+    /** @throws IOException if nothing listens on the socket */
     public static KernelSocket unix(Path path) throws IOException {
         byte[] name = path.toString().getBytes(StandardCharsets.UTF_8);
         ByteBuffer address = ByteBuffer.allocate(Short.BYTES + name.length + 1).order(ByteOrder.nativeOrder());
@@ -85,7 +85,7 @@ public final class KernelSocket implements AutoCloseable {
         }
     }
 
-    /** How long it waits for what it receives; zero: for ever. Whoever goes on with it has the same patience. */
+    /** Sets the receive timeout; zero means none. It still applies after the kernel takes the socket over. */
     public void patience(Duration limit) throws IOException {
         ByteBuffer time = ByteBuffer.allocate(2 * Long.BYTES).order(ByteOrder.nativeOrder());
         time.putLong(limit.toSeconds()).putLong(limit.toNanosPart() / 1000);
@@ -104,7 +104,7 @@ public final class KernelSocket implements AutoCloseable {
         }
     }
 
-    /** So many bytes of a stream. */
+    /** Reads exactly this many bytes from a stream. */
     ByteBuffer receive(int bytes) throws IOException {
         ByteBuffer all = received(bytes, MSG_WAITALL);
         if (all.remaining() < bytes) {
@@ -113,7 +113,7 @@ public final class KernelSocket implements AutoCloseable {
         return all;
     }
 
-    /** One message. */
+    /** Reads one datagram. */
     public ByteBuffer receive() throws IOException {
         return received(1 << 16, 0);
     }

@@ -26,9 +26,9 @@ import sfo.ops.volume.nbd.GenericNetlink.Attributes;
 public final class NbdDevices {
     /** Requests wait for a new core daemon until {@link #fail}, because its start may wait for the replica vote. */
     private static final Duration RECONNECT = Duration.ofDays(365);
-    /** What was on its way to one that is gone is sent anew only after this. */
+    /** The timeout after which requests that were in flight to a dead daemon are sent again. */
     private static final Duration RESEND = Duration.ofSeconds(10);
-    /** As loop devices have it: XFS refuses a device whose blocks are larger than those that it was made on. */
+    /** The block size of a loop device. XFS refuses a device with larger blocks than the one that it was created on. */
     private static final long BLOCK = 512;
 
     private static final int CONNECT = 1;
@@ -44,7 +44,9 @@ public final class NbdDevices {
     private static final int ITEM = 1;
 
     private static final String DEVICE = "nbd";
-    /** Before the socket in what a device says is behind it: every client that uses netlink makes that file, or leaves it empty. */
+    /**
+     * The prefix of the backend identifier that marks a device as ours. Other netlink clients set that identifier too.
+     */
     private static final String OURS = "sfo:";
 
     private static final String CONNECTED = "03";
@@ -57,18 +59,18 @@ public final class NbdDevices {
     private final Path sockets;
 
     /**
-     * @param blocks the kernel's folder of block devices
-     * @param sockets its list of Unix sockets
+     * @param blocks the sysfs directory of block devices
+     * @param sockets the kernel's list of Unix sockets
      */
     public NbdDevices(Path blocks, Path sockets) {
         this.blocks = blocks;
         this.sockets = sockets;
     }
 
-    /** An export as its server offers it; {@code flags} say whether it knows flushes, and writes that are durable at once. */
+    /** An export's size and flags, which say whether it supports flushes and FUA. */
     public record Export(long bytes, int flags) {}
 
-    /** Whether this kernel has such devices, for this thread's network namespace; loads its module if that is all it takes. */
+    /** Whether the NBD client is available in this thread's network namespace. Loads its module if necessary. */
     public static boolean usable(Exec exec, Call call) throws HostException {
         if (family().isEmpty() && Exec.find("modprobe").isPresent()) {
             exec.run(call, "modprobe", "--quiet", "nbd");
@@ -84,12 +86,12 @@ public final class NbdDevices {
         }
     }
 
-    /** The device whose requests go to that socket, whether anybody answers there or not. */
+    /** The device that is configured for the socket, whether or not a server is listening. */
     public Optional<Path> of(Path socket) {
         File[] devices = blocks.toFile().listFiles((folder, name) -> name.startsWith(DEVICE));
         if (devices != null) {
             for (File device : devices) {
-                if (behind(device.getName()).equals(Optional.of(socket))) {
+                if (socketOf(device.getName()).equals(Optional.of(socket))) {
                     return Optional.of(Path.of("/dev", device.getName()));
                 }
             }
@@ -97,7 +99,7 @@ public final class NbdDevices {
         return Optional.empty();
     }
 
-    private Optional<Path> behind(String device) {
+    private Optional<Path> socketOf(String device) {
         try {
             String backend =
                     Files.readString(blocks.resolve(device).resolve("backend")).strip();
@@ -107,13 +109,13 @@ public final class NbdDevices {
         }
     }
 
-    /** Whether requests of the device of that socket are answered, and not just kept. */
+    /** Whether the socket's device has a live connection, so that its requests are not merely queued. */
     public boolean isConnected(Path socket) throws HostException {
         if (of(socket).isEmpty()) {
             return false;
         }
         try {
-            // any process can give a socket a name that is no text
+            // Decode leniently, because any process can bind a name that is not valid UTF-8.
             return new String(Files.readAllBytes(sockets), StandardCharsets.UTF_8)
                     .lines()
                     .map(line -> line.strip().split(" +", 8))
@@ -123,14 +125,14 @@ public final class NbdDevices {
         }
     }
 
-    /** A free device becomes that of the socket; one that has lost its server goes on where it was. */
+    /** Connects a free device to the socket, or reconnects the device that has lost its server. */
     public void connect(Path socket, String export, Call call) throws HostException {
         call.check("connecting to the storage daemon at " + socket);
         try (KernelSocket client = KernelSocket.unix(socket)) {
             client.patience(call.left());
             Export offered = hello(client, export);
             client.patience(Duration.ZERO);
-            if (!goesOn(socket, client, offered, call)) {
+            if (!reconnect(socket, client, offered, call)) {
                 Attributes told = to(socket, client)
                         .number(SIZE_BYTES, offered.bytes())
                         .number(BLOCK_SIZE_BYTES, BLOCK)
@@ -149,7 +151,7 @@ public final class NbdDevices {
                 .nested(SOCKETS, new Attributes().nested(ITEM, new Attributes().number(ITEM, client.fd)));
     }
 
-    private boolean goesOn(Path socket, KernelSocket client, Export offered, Call call)
+    private boolean reconnect(Path socket, KernelSocket client, Export offered, Call call)
             throws IOException, HostException {
         Optional<Path> device = of(socket);
         if (device.isEmpty()) {
@@ -157,7 +159,7 @@ public final class NbdDevices {
         }
         try {
             ask(RECONFIGURE, to(socket, client).number(INDEX, number(device.get())));
-        } catch (GenericNetlink.Refused givenUp) { // for an unmount that did not end, say
+        } catch (GenericNetlink.Refused givenUp) { // For example, after an unmount that did not finish.
             disconnect(socket, call);
             return false;
         }
@@ -177,7 +179,7 @@ public final class NbdDevices {
                     .orElseThrow(
                             () -> new IOException(
                                     "the kernel does not report the backend of an NBD device; Linux 5.14 or later is required"));
-            Native.isUsed(device); // a container may lack its node, or the right to open it
+            Native.isUsed(device); // A container may be unable to open it.
             Path limit = blocks.resolve(String.valueOf(device.getFileName())).resolve("queue/io_timeout");
             Files.writeString(limit, String.valueOf(RESEND.toMillis()));
         } catch (IOException e) {
@@ -198,7 +200,7 @@ public final class NbdDevices {
         return Integer.parseInt(String.valueOf(device.getFileName()).substring(DEVICE.length()));
     }
 
-    /** The first words with a server, up to where requests follow. */
+    /** Performs the NBD handshake, up to the transmission phase. */
     public static Export hello(KernelSocket server, String export) throws IOException {
         ByteBuffer greeting = server.receive(18);
         if (greeting.getLong() != 0x4e42444d41474943L || greeting.getLong() != 0x49484156454f5054L) {
@@ -206,7 +208,7 @@ public final class NbdDevices {
         }
         byte[] name = export.getBytes(StandardCharsets.UTF_8);
         ByteBuffer answer = ByteBuffer.allocate(20 + name.length);
-        // a fixed newstyle client that wants no padding, and that export
+        // Client flags (fixed newstyle, no zeroes), then NBD_OPT_EXPORT_NAME.
         answer.putInt(3)
                 .putLong(0x49484156454f5054L)
                 .putInt(1)
@@ -217,7 +219,7 @@ public final class NbdDevices {
         return new Export(offered.getLong(), Short.toUnsignedInt(offered.getShort()));
     }
 
-    /** Takes the device of that socket away. Returns when it is free for others; refused while this host uses it. */
+    /** Disconnects the socket's device and waits until it is free. Refused while the host uses it. */
     public void disconnect(Path socket, Call call) throws HostException {
         Optional<Path> device = of(socket);
         if (device.isPresent()) {
@@ -250,7 +252,7 @@ public final class NbdDevices {
         }
     }
 
-    /** Its requests fail from now on, and it is free once nobody uses it. */
+    /** Fails all requests to the device, which becomes free when its last user closes it. */
     public static void fail(Path device) throws HostException {
         try {
             ask(DISCONNECT, new Attributes().number(INDEX, number(device)));
@@ -260,13 +262,13 @@ public final class NbdDevices {
     }
 
     /**
-     * Whether requests to a device of ours are kept for a server that is gone.
+     * Whether one of our devices is queuing requests for a dead server.
      *
-     * @param source of a mount
+     * @param source a mount's source
      */
     public boolean isDead(String source) throws HostException {
         Optional<Path> socket =
-                source.startsWith("/dev/" + DEVICE) ? behind(source.substring("/dev/".length())) : Optional.empty();
+                source.startsWith("/dev/" + DEVICE) ? socketOf(source.substring("/dev/".length())) : Optional.empty();
         return socket.isPresent() && !isConnected(socket.get());
     }
 }

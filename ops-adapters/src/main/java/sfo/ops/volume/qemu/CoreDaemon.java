@@ -29,7 +29,7 @@ import sfo.protocol.model.Timings;
 final class CoreDaemon {
     static final String NODE = "vol";
     static final String REMOTE = "remote";
-    /** Node and export of the volume as it was at one instant. */
+    /** The name of the node and export of a point-in-time view of the volume. */
     static final String INSTANT = "instant";
 
     /** The two names that a replaceable connection below {@link #REMOTE} takes in turn. */
@@ -45,12 +45,12 @@ final class CoreDaemon {
 
     private static final String IMAGE = "image";
     private static final String FILTER = "copy-before-write";
-    /** Older agents' exports, which took writes without TLS, have another name: they are opened anew. */
+    /** The ID of the replica's export. Older agents' exports without TLS have another ID, so they are reopened. */
     private static final String TO_PRIMARY = "tls-to-primary";
 
     private static final String TO_FRONT = "to-front";
     private static final int GRANULARITY = 65536;
-    /** Node, export and bitmap of what is to be added to another bitmap. */
+    /** The name of the temporary node, export and bitmap that {@link #mark} uses. */
     private static final String MARKS = "marks";
     /** A year: with the policy BLOCK a write waits for the link as long as it takes. */
     static final long FOREVER_SECONDS = 31_536_000;
@@ -85,8 +85,8 @@ final class CoreDaemon {
 
     /**
      * @param reserved whether the backing file keeps all its blocks
-     * @param direct whether it can be written past this host's cache. One that cannot needs memory for each write, and there may be
-     *     none but what waits for it.
+     * @param direct whether to use direct I/O; buffered writes need memory, and can deadlock when it is full of pages
+     *     that wait for this daemon
      */
     static List<String> arguments(Path backing, boolean device, boolean direct, long bytes, boolean reserved) {
         Map<String, Object> file = new LinkedHashMap<>();
@@ -133,7 +133,9 @@ final class CoreDaemon {
                 .orElseThrow(() -> new HostException("the core daemon has no volume open"));
     }
 
-    /** Takes writes from a primary, over TCP with TLS; each is on disk before it is acknowledged if {@code durable}. */
+    /**
+     * Exports the replica to a primary over TLS. If {@code durable}, each write is on disk before it is acknowledged.
+     */
     void exportTcp(String address, int port, String name, boolean durable, Call call) throws HostException {
         Map<String, Object> at = Map.of("type", "inet", "data", Map.of("host", address, "port", String.valueOf(port)));
         keys.use(
@@ -143,7 +145,7 @@ final class CoreDaemon {
                 tls -> serve(Map.of("addr", at, "tls-creds", tls), TO_PRIMARY, NODE, name, durable, call));
     }
 
-    /** Takes the front's requests, over a Unix socket. */
+    /** Exports the volume to the front end over a Unix socket. */
     void exportUnix(Path socket, Call call) throws HostException {
         Map<String, Object> at = Map.of("type", "unix", "data", Map.of("path", socket.toString()));
         // A mirror job puts its filter only below exports that exist when it starts. Writes to the node would bypass
@@ -177,7 +179,7 @@ final class CoreDaemon {
                         durable));
     }
 
-    /** Closes the server and every connection to it; when this returns, nobody writes through it. */
+    /** Stops the NBD server, and returns once all its connections are closed. */
     void stopExport(Call call) throws HostException {
         if (exported(call).isEmpty()) {
             try {
@@ -216,7 +218,7 @@ final class CoreDaemon {
         return ids;
     }
 
-    /** Connects to the secondary's export; requests wait so many seconds for a broken link, and fail then. */
+    /** Connects to the replica's export. After a link failure, requests wait for {@code wait} seconds and then fail. */
     void connectRemote(Target target, long wait, Call call) throws HostException {
         dropRemote(call);
         // A connection that waits for ever outlives its certificate, and a job's target cannot be replaced.
@@ -324,7 +326,7 @@ final class CoreDaemon {
         }
     }
 
-    /** Begins to remember what is written from now on. */
+    /** Adds a dirty bitmap that tracks all further writes. */
     void addBitmap(String name, Call call) throws HostException {
         daemon.execute(call, "block-dirty-bitmap-add", Map.of("node", NODE, "name", name, "granularity", GRANULARITY));
     }
@@ -362,14 +364,15 @@ final class CoreDaemon {
     }
 
     /**
-     * Adds to a bitmap. No command does that: zeros are written to a node that keeps nothing, and remembers the same way.
+     * Marks ranges in a bitmap. QMP has no command for that, so zeros are written to a null node, whose bitmap is then
+     * merged.
      *
-     * @param all bytes of the volume
-     * @param socket where the front's requests are taken
+     * @param all the volume's size in bytes
+     * @param socket the daemon's NBD socket
      */
     void mark(String bitmap, List<Differences.Range> ranges, long all, Path socket, Exec exec, Call call)
             throws HostException {
-        dropExported(MARKS, call); // those of an agent that was killed
+        dropExported(MARKS, call); // A killed agent may have left them.
         try {
             daemon.execute(call, "blockdev-add", Map.of("driver", "null-co", "node-name", MARKS, "size", all));
             daemon.execute(
@@ -398,7 +401,7 @@ final class CoreDaemon {
         }
     }
 
-    /** An export, and the node of its name. */
+    /** Removes the export and the node with this name. */
     private void dropExported(String name, Call call) throws HostException {
         if (exports(call).contains(name)) {
             daemon.execute(call, "block-export-del", Map.of("id", name, "mode", "hard"));
@@ -411,8 +414,8 @@ final class CoreDaemon {
     }
 
     /**
-     * Exports the volume as it is now: what is overwritten from now on goes into {@code image} first. Should that fail, or take
-     * seconds, the export breaks, and no client's write does, as it would by a backup job.
+     * Exports a point-in-time view of the volume, saving each block to {@code image} before it is overwritten. If
+     * saving fails or takes seconds, the view breaks. A backup job would fail the client's write instead.
      */
     void holdInstant(Backing backing, Backing image, Call call) throws HostException {
         holdInstant(backing, image, Map.of("type", "nbd"), call);
@@ -447,7 +450,7 @@ final class CoreDaemon {
         daemon.execute(call, "block-export-add", export);
     }
 
-    /** From wherever {@link #holdInstant} came to. */
+    /** Reverts {@link #holdInstant}, even if it was interrupted. */
     void dropInstant(Call call) throws HostException {
         dropExported(INSTANT, call);
         if (isOver(FILTER, call)) {

@@ -20,21 +20,21 @@ import sfo.ops.volume.disk.DiskErrors;
  * writes made in the meantime.
  */
 record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
-    /** Pieces at once: who is told to stop waits for no more. */
+    /** Pieces per batch. A stop request waits for at most one batch. */
     private static final int AT_ONCE = 128;
-    /** What cannot be read somewhere is copied; after so many in a row there is nobody who could tell. */
+    /** An unreadable batch is copied. The comparison fails after this many in a row. */
     private static final int REFUSALS = 3;
 
-    /** Some bytes of the volume. */
+    /** A byte range of the volume. */
     record Range(long at, long bytes) {}
 
-    /** Told of each part in turn: where it ends, and what differs in it. */
+    /** Receives the end offset and the differing ranges of each batch. */
     @FunctionalInterface
     interface Part {
         void compared(long end, List<Range> differ) throws HostException;
     }
 
-    /** @param stopped asked while it waits for the other side */
+    /** @param stopped polled while waiting for the replica */
     void find(BooleanSupplier stopped, Part part, Call call) throws HostException {
         long all = here.volume().bytes();
         long step = (long) AT_ONCE * Mirror.PIECE;
@@ -76,7 +76,7 @@ record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
         FutureTask<List<Long>> asked = new FutureTask<>(() -> there.sums(first, AT_ONCE));
         Thread both = new Thread(asked, "sums of " + here.volume().name());
         both.setDaemon(true);
-        both.start(); // the disks of both read at the same time
+        both.start(); // Read the local disk while the replica reads its own.
         List<Long> mine = sums(here, errors, first, AT_ONCE, call);
         List<Long> theirs = answer(asked, stopped);
         if (mine.size() != theirs.size()) {
@@ -100,7 +100,7 @@ record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
             try {
                 return asked.get(50, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
-                // asked again whether to stop
+                // Check for a stop request, and keep waiting.
             } catch (ExecutionException e) {
                 if (e.getCause() instanceof HostException refused) {
                     throw refused;

@@ -41,9 +41,9 @@ final class FrontEnd {
     private final NbdDevices devices = NbdDevices.HOST;
 
     /**
-     * @param folder where the socket and the file lie
-     * @param kernel whether its own client may be used
-     * @param event told what a second daemon has to say
+     * @param folder the directory for the socket and the FUSE file
+     * @param kernel whether the kernel's NBD client may be used
+     * @param event receives the FUSE daemon's events
      */
     FrontEnd(Exec exec, Path folder, boolean kernel, Consumer<JsonNode> event) {
         this.exec = exec;
@@ -52,7 +52,7 @@ final class FrontEnd {
         this.daemon = new StorageDaemon(exec, folder, "front", event);
     }
 
-    /** Where its requests are taken. */
+    /** The core daemon's NBD socket. */
     Path socket() {
         return folder.resolve("nbd");
     }
@@ -95,7 +95,7 @@ final class FrontEnd {
         }
     }
 
-    /** The core daemon takes requests already. */
+    /** Starts the front end. The core daemon's export must already be open. */
     void start(Volume volume, Call call) throws HostException {
         if (daemon.running()) {
             daemon.monitor(call);
@@ -124,7 +124,7 @@ final class FrontEnd {
         return kernel && volume.fileSystem() != Volume.FileSystem.ZFS;
     }
 
-    /** Whatever a kernel has against it, the volume is served. */
+    /** Tries the kernel's NBD client. Returns false after any error, so that the volume is served through FUSE. */
     private boolean isDevice(Call call) throws HostException {
         try {
             if (!NbdDevices.usable(exec, call)) {
@@ -178,7 +178,7 @@ final class FrontEnd {
                 "image", client);
     }
 
-    /** The volume is neither device nor file any more; nor is what a dead one left. Refused while somebody uses it. */
+    /** Removes the device or file, and any remains of a dead front end. Refused while it is in use. */
     void end(Call call) throws HostException {
         forget(call);
         daemon.end(call);
@@ -200,7 +200,7 @@ final class FrontEnd {
         Mounts.clearDead(exec, file(), call);
     }
 
-    /** Nothing is left of what the kernel knows of the disk: another primary may have written there since. */
+    /** Disconnects the device to drop the kernel's cache, because another primary may have changed the data. */
     void forget(Call call) throws HostException {
         devices.disconnect(socket(), call);
     }

@@ -25,12 +25,14 @@ import sfo.protocol.model.Target;
  */
 final class GroupConsistency {
     private static final Logger LOG = LoggerFactory.getLogger(GroupConsistency.class);
-    /** So long replicas that were lost within as much of one another wait for one another, before one of them is written over. */
-    private static final Duration WAITS = Duration.ofMinutes(1);
-    /** A primary that is back is heard within this. */
-    private static final Duration HEARD = Duration.ofSeconds(3);
+    /**
+     * Replicas lost within this interval form a set. A resync of one waits this long for the primaries of the others.
+     */
+    private static final Duration SET_WINDOW = Duration.ofMinutes(1);
+    /** A primary that has returned responds within this time. */
+    private static final Duration RESPONSE_WAIT = Duration.ofSeconds(3);
 
-    private static final Duration SOON = Duration.ofSeconds(1);
+    private static final Duration NFT_TIMEOUT = Duration.ofSeconds(1);
 
     private static final Duration POLL = Duration.ofMillis(20);
 
@@ -38,7 +40,7 @@ final class GroupConsistency {
     private final Exec exec;
     private final Map<QemuVolume, Waiting> waiting = new ConcurrentHashMap<>();
 
-    /** Since when a replica was kept waiting, and when last. */
+    /** When a replica's resync was first and last postponed. */
     private record Waiting(long since, long last) {}
 
     GroupConsistency(QemuVolumes sides, Exec exec) {
@@ -47,10 +49,10 @@ final class GroupConsistency {
     }
 
     /**
-     * Before a volume goes on alone: from one instant on, nothing more is sent to the replicas of the group's others, until each
-     * link is made anew. To both its ends that is a cable that was pulled.
+     * Atomically blocks the links of the group's other volumes before this one continues standalone. Each link stays
+     * blocked until it is created again, which both ends see as a network failure.
      *
-     * @return whether it is so
+     * @return whether the links were blocked
      */
     boolean end(QemuVolume alone) {
         List<Target> others = sides.others(alone)
@@ -87,7 +89,7 @@ final class GroupConsistency {
         for (Target other : others) {
             String table = table(group, other.volume());
             cuts.append("add table " + table + "\n");
-            cuts.append("flush table " + table + "\n"); // it may be cut already
+            cuts.append("flush table " + table + "\n"); // The link may be blocked already.
             cuts.append("add chain " + table + " out { type filter hook output priority 0; }\n");
             cuts.append("add rule " + table + " out " + (other.host().contains(":") ? "ip6" : "ip") + " daddr "
                     + other.host() + " tcp dport " + other.port() + " drop\n");
@@ -95,7 +97,10 @@ final class GroupConsistency {
         return cuts.toString();
     }
 
-    /** Before a link is made anew, or when there will be none. One that stays cut says so by itself: it does not connect. */
+    /**
+     * Unblocks a link before it is created again or abandoned. A failure is only logged, because the next connection
+     * attempt reveals it.
+     */
     void mend(QemuVolume side) {
         String table = table(side.group, side.name);
         try {
@@ -109,9 +114,9 @@ final class GroupConsistency {
         }
     }
 
-    /** All of a script at once, or nothing; and soon, since clients wait. */
+    /** Applies an nft script atomically, with a short timeout because clients are waiting. */
     private void nft(String script) throws HostException {
-        exec.need(Call.within(SOON), List.of("nft", "-f", "-"), script);
+        exec.need(Call.within(NFT_TIMEOUT), List.of("nft", "-f", "-"), script);
     }
 
     private static String table(String group, String volume) {
@@ -119,24 +124,24 @@ final class GroupConsistency {
     }
 
     /**
-     * Before a replica is written over: a set that was lost together stays as it is until the primaries of all are back; for a
-     * minute, should one stay away.
+     * Called before a resync. Keeps a set of replicas that were lost together unchanged until all their primaries have
+     * returned, for at most a minute.
      */
     void begin(QemuVolume replica, Call call) throws HostException {
         Optional<Instant> end = ask(replica, GroupConsistency::wholeUntil);
         Waiting before = waiting.remove(replica);
         long now = System.nanoTime();
-        long since = before == null || now - before.last() > WAITS.toNanos() ? now : before.since();
-        if (end.isEmpty() || now - since > WAITS.toNanos()) {
+        long since = before == null || now - before.last() > SET_WINDOW.toNanos() ? now : before.since();
+        if (end.isEmpty() || now - since > SET_WINDOW.toNanos()) {
             return;
         }
         Instant asked = RecordStamps.now();
         for (QemuVolume other : sides.others(replica).toList()) {
             while (!ask(other, side -> isBack(side, end.get(), asked, call))) {
-                if (System.nanoTime() - now > HEARD.toNanos()) {
+                if (System.nanoTime() - now > RESPONSE_WAIT.toNanos()) {
                     waiting.put(replica, new Waiting(since, System.nanoTime()));
                     throw new HostException(
-                            "volume " + replica.name + " is waiting up to " + WAITS.toSeconds()
+                            "volume " + replica.name + " is waiting up to " + SET_WINDOW.toSeconds()
                                     + " s for volume " + other.name
                                     + ", whose primary has not reconnected; a group's replicas must stay crash-consistent with each other");
                 }
@@ -149,24 +154,24 @@ final class GroupConsistency {
         T of(QemuVolume side) throws HostException;
     }
 
-    /** Never two at once: each may be asked by the other. */
+    /** Locks one volume at a time, because two volumes may query each other. */
     private <T> T ask(QemuVolume side, Question<T> question) throws HostException {
         List<T> answer = new ArrayList<>();
         sides.with(side.group, side.name, locked -> answer.add(question.of(locked)));
         return answer.get(0);
     }
 
-    /** @param end of the replica that is to be written over */
+    /** @param end when the replica that is to be resynced lost its link */
     private static boolean isBack(QemuVolume other, Instant end, Instant asked, Call call) throws HostException {
         other.examine(call);
         boolean together = wholeUntil(other)
-                .filter(its -> Duration.between(its, end).abs().compareTo(WAITS) < 0)
+                .filter(its -> Duration.between(its, end).abs().compareTo(SET_WINDOW) < 0)
                 .isPresent();
         return !together
                 || (other.connected() && other.lastAlive(other.needRecord()).isAfter(asked));
     }
 
-    /** Until when a replica has what its primary had; empty if it is not whole. */
+    /** The time up to which the replica has its primary's writes; empty if it is incomplete. */
     private static Optional<Instant> wholeUntil(QemuVolume side) throws HostException {
         return side.record()
                 .filter(now -> now.role() == Role.SECONDARY)

@@ -19,7 +19,7 @@ final class MirrorJobs {
     private static final String JOB = "mirror";
     private static final Duration POLL = Duration.ofMillis(2);
 
-    /** What the mirror job does; {@code NONE} if there is none. */
+    /** The state of the mirror job; {@code NONE} if there is no job. */
     enum Mirroring {
         NONE,
         COPYING,
@@ -29,13 +29,13 @@ final class MirrorJobs {
     private final StorageDaemon daemon;
     private final long limit;
 
-    /** @param limit bytes a second that a replica which is behind is sent; 0: as many as go through */
+    /** @param limit the maximum resync rate in bytes per second; 0 for no limit */
     MirrorJobs(StorageDaemon daemon, long limit) {
         this.daemon = daemon;
         this.limit = limit;
     }
 
-    /** Begins to mirror, and to copy {@code everything} unless both sides are equal. */
+    /** Starts the mirror job, with a full copy if {@code everything} is set. */
     void startMirror(boolean everything, Volume.Mode mode, Call call) throws HostException {
         daemon.execute(
                 call,
@@ -62,8 +62,8 @@ final class MirrorJobs {
     }
 
     /**
-     * Holds a mirror to the limit while it copies, also one that an agent with another limit began; never once both sides
-     * are equal, when in the background goes what clients write.
+     * Applies the current rate limit while the job resyncs, even if an earlier agent started it. Lifts the limit
+     * afterwards, because it would throttle asynchronous replication.
      */
     void pace(Mirroring mirroring, Call call) throws HostException {
         if (mirroring != Mirroring.NONE) {
@@ -73,17 +73,17 @@ final class MirrorJobs {
                         "block-job-set-speed",
                         Map.of("device", JOB, "speed", mirroring == Mirroring.COPYING ? limit : 0));
             } catch (Qmp.Refused endedMeanwhile) {
-                // the next look finds that
+                // The next probe notices that.
             }
         }
     }
 
-    /** Whether the limit holds back a copy of so many bytes for longer than a second. */
+    /** Whether copying this many bytes takes more than a second at the rate limit. */
     boolean holdsBack(long bytes) {
         return limit > 0 && bytes > limit;
     }
 
-    /** A mirror that broke off is NONE, also while its job waits to be dismissed. */
+    /** A failed job counts as NONE, even before it is dismissed. */
     Mirroring mirror(Call call) throws HostException {
         String status = job(JOB, call).map(j -> j.path("status").asText()).orElse("");
         return switch (status) {
@@ -113,7 +113,11 @@ final class MirrorJobs {
         return Optional.empty();
     }
 
-    /** Ends a ready mirror when every write is delivered. @throws HostException if it broke off instead */
+    /**
+     * Stops a ready mirror after delivering every write.
+     *
+     * @throws HostException if the mirror fails first
+     */
     void endMirror(Call call) throws HostException {
         Optional<String> error = end(JOB, false, call);
         if (error.isPresent()) {
@@ -121,7 +125,7 @@ final class MirrorJobs {
         }
     }
 
-    /** Ends whatever copies or mirrors, at once. Returns why one had broken off by itself. */
+    /** Cancels all jobs at once. Returns the error of a job that had already failed. */
     Optional<String> endJobs(Call call) throws HostException {
         Optional<String> why = Optional.empty();
         for (JsonNode job : daemon.execute(call, "query-jobs", Map.of())) {
@@ -143,16 +147,16 @@ final class MirrorJobs {
                 .isPresent();
     }
 
-    /** No write of a client is on its way. */
+    /** Whether no client write is in flight. */
     private static boolean isIdle(JsonNode job) {
         return job.path("current-progress").asLong()
                 == job.path("total-progress").asLong();
     }
 
     /**
-     * Of an idle mirror nobody has learnt yet that its link is broken. Whoever takes the link away would, and the daemon would be
-     * deaf for as long as requests wait for such a link. Asked to end in order the mirror learns it, and can be told to give up;
-     * one with writes on their way knows, and would be deaf by that.
+     * Makes an idle mirror job notice a broken link, with a graceful cancel, so that it can then be aborted. Otherwise
+     * removing the link would block the daemon's monitor for the whole reconnect delay. A job with writes in flight has
+     * already noticed, and a graceful cancel would block it.
      */
     private void noticeBrokenLink(Call call) throws HostException {
         cancel(JOB, false, call);
@@ -170,7 +174,7 @@ final class MirrorJobs {
                 dismiss(id, call);
                 return Optional.ofNullable(job.path("error").asText(null));
             }
-            // QEMU gives up a broken link only once it has noticed that: one cancel by force may come too early
+            // Repeat a forced cancel, because it has no effect until QEMU has noticed the broken link.
             if (force || !asked) {
                 cancel(id, force, call);
                 asked = true;
@@ -206,7 +210,7 @@ final class MirrorJobs {
     /**
      * Copies to the remote what {@link CoreDaemon#beginRound} has selected.
      *
-     * @param limited whether it may take its time
+     * @param limited whether the rate limit applies
      * @param listener called repeatedly with the progress of this copy
      * @param abandoned ends the wait, but not the job
      */

@@ -83,7 +83,9 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         return found[0];
     }
 
-    /** Coarser than the state: a replica that loses its primary between two looks is still the same replica. */
+    /**
+     * Coarser than the state, so that the facts do not change when a replica loses its primary between two inspections.
+     */
     private static String content(Sync sync) {
         return switch (sync) {
             case REPLICATING, LOST, CLEAN -> "fit";
@@ -137,7 +139,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
                         + record.since() + ", so this replica cannot be promoted. Bring the primary back online first");
             }
             if (record.role() != Role.PRIMARY) {
-                Secondary.stopExport(side, call); // cuts whoever wrote until now
+                Secondary.stopExport(side, call); // Disconnects the previous primary.
                 side.front.forget(call);
             }
             boolean equalToReplica = side.cleanShutdown.consume(record) && !side.coreDaemon.running();
@@ -194,7 +196,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         side.evidence.reset();
         mirror.startCore(side, volume, call);
         if (!side.core.servesFront(call)) {
-            side.core.stopExport(call); // one that an agent had begun, and was killed
+            side.core.stopExport(call); // A killed agent may have left an export.
             try {
                 Files.deleteIfExists(side.front.socket());
             } catch (IOException e) {
@@ -232,11 +234,11 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         }
     }
 
-    /** A replica that had a daemon has one again; one of its own has nothing left of what the primary knew. */
+    /** Demotes the volume. If it had a replica daemon before, it gets a new one, without the primary's state. */
     private void demote(QemuVolume side, Facts before, Call call) throws HostException {
         if (side.needRecord().role() == Role.PRIMARY) {
             if (!Mounts.of(side.front.disk()).isEmpty()) {
-                side.takeDown(call); // says where it is mounted
+                side.takeDown(call); // Throws an error that names the mount point.
             }
             side.stopResync(call);
             if (side.coreDaemon.running() && side.needRecord().sync() == Sync.REPLICATING) {
@@ -255,7 +257,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         }
     }
 
-    /** @param served whether clients may have written to it: then it is no longer what it was before its promotion */
+    /** @param served whether clients may have written, so that the state before the promotion cannot be restored */
     private static MirrorRecord demoted(QemuVolume side, boolean served, Call call) throws HostException {
         MirrorRecord record = side.needRecord();
         boolean equal = side.coreDaemon.running() && side.core.bitmaps(call).getOrDefault(QemuVolume.ORDERLY, 1L) == 0;

@@ -62,7 +62,7 @@ final class QemuHealth implements VolumeHealth {
         }
         side.errors.testReads(disk.path(), volume, System.nanoTime());
         Optional<Fault> media = side.errors.fault(disk.path(), volume);
-        // A repair in place would give up the good copy, or send it what a checker makes of the bad one.
+        // A repair in place would drop the good replica, or mirror a checker's changes from the bad disk to it.
         boolean needsRepair = fault.isPresent() || symptom == Symptom.FAILS;
         if (media.isPresent()
                 && needsRepair

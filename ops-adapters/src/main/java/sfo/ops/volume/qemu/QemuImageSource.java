@@ -31,8 +31,8 @@ record QemuImageSource(Exec exec, QemuVolume side, Backing backing) implements S
             side.core.holdInstant(backing, image, call);
             return image;
         });
-        // the daemon writes there too, the same bytes; one request at a time, since QEMU 7.2 may abort at two that
-        // overlap
+        // The daemon also writes to the image, with identical data. Use one request at a time, because QEMU 7.2 may
+        // abort on overlapping ones.
         List<String> argv = new ArrayList<>(List.of("qemu-img", "convert", "-n", "--target-is-zero", "-m", "1"));
         argv.addAll(List.of("-f", "raw", "-O", "raw", "-t", image.isWrittenDirectly() ? "none" : "writeback"));
         argv.addAll(

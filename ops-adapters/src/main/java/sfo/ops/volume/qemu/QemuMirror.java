@@ -51,7 +51,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     static final Duration TICK = Duration.ofSeconds(1);
     /** A daemon that takes longer to answer is reported as failed. */
     private static final Duration ANSWER = Duration.ofSeconds(10);
-    /** A Unix socket's path has 108 bytes with its end. */
+    /** A Unix socket's path is limited to 108 bytes, including the terminator. */
     private static final int LONGEST_SOCKET = 107;
 
     private final String appliance;
@@ -64,17 +64,17 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     private final KeyRenewal renewal;
 
     /**
-     * Adopts what runs already, and watches it each second.
+     * Adopts the running daemons, and probes them every second.
      *
      * @param appliance this appliance's name, for {@link Volume#backing()}
-     * @param data folder of durable records, and of backing files of volumes that name none
-     * @param run folder of sockets and pid files; the same after a restart of the agent
+     * @param data the directory for mirror records and default backing files
+     * @param run the directory for sockets and pid files; the same after a restart of the agent
      */
     public QemuMirror(String appliance, Path data, Path run, StorageNetwork network, Exec exec) {
         this(appliance, data, run, network, exec, new Zfs(exec, List.of()), TICK);
     }
 
-    /** @param tick how often it looks at what tells nothing by itself */
+    /** @param tick the polling interval for changes that cause no event */
     QemuMirror(String appliance, Path data, Path run, StorageNetwork network, Exec exec, Zfs zfs, Duration tick) {
         this.appliance = appliance;
         this.data = data;
@@ -94,19 +94,19 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return appliance;
     }
 
-    /** Has a folder for each group, with a record of each volume. */
+    /** The directory of the mirror records, with a subdirectory for each group. */
     public Path records() {
         return sides.records();
     }
 
-    /** Empty if the volume is none of these. */
+    /** Empty unless the volume uses the built-in mirror. */
     public Optional<MirrorRecord> record(String group, String volume) throws HostException {
         return Files.exists(records().resolve(group).resolve(volume + ".json"))
                 ? side(group, volume).record()
                 : Optional.empty();
     }
 
-    /** What keeps volumes from being devices of the kernel's NBD client; they are files by FUSE then. */
+    /** The missing prerequisites of the kernel's NBD client. Without it, volumes are served through FUSE. */
     public static List<Lack> nbdLacks() {
         return Tools.lacks(Map.of("modprobe", "kmod"), false, "nbd");
     }
@@ -116,7 +116,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return side(group, volume).front.disk();
     }
 
-    /** Of the blocks of a volume; empty if it is none of these. */
+    /** Block-level snapshots of a volume; empty unless it uses the built-in mirror. */
     public Optional<Snapshots> snapshots(String group, String volume) throws HostException {
         QemuVolume side = side(group, volume);
         return side.record()
@@ -537,13 +537,13 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         sides.watch(listener);
     }
 
-    /** Lets go of everything; the daemons go on. */
+    /** Stops monitoring. The daemons keep running. */
     @Override
     public void close() {
         sides.close();
     }
 
-    /** Works on one volume alone. */
+    /** Runs the work with the volume locked. */
     void with(String group, String volume, QemuVolumes.Work work) throws HostException {
         sides.with(group, volume, work);
     }
@@ -594,7 +594,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return data.resolve("volumes").resolve(group);
     }
 
-    /** Where copies of a volume are kept: beside its file, where they may be clones. */
+    /**
+     * The directory for copies of a volume. It is beside the backing file if there is one, so that copies can be
+     * clones.
+     */
     Path keptFolder(String group, Volume volume) {
         Backing backing = backing(group, volume);
         Path folder = backing.path().toAbsolutePath().getParent();

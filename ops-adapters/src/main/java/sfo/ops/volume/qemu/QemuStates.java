@@ -16,7 +16,7 @@ import sfo.protocol.model.Volume;
 final class QemuStates {
     private QemuStates() {}
 
-    /** @param trouble what kept the daemons from being asked; empty if they answered */
+    /** @param trouble the error from querying the daemons; empty if they answered */
     static MirrorState of(QemuVolume side, Volume volume, String trouble, Call call) throws HostException {
         MirrorRecord record = side.record().orElse(null);
         if (record == null) {
@@ -27,7 +27,7 @@ final class QemuStates {
         }
         String detail = trouble.isEmpty() ? side.detail() : trouble;
         if (record.role() == Role.SECONDARY && record.sync() == Sync.REPLICATING && !side.connected()) {
-            // equal, and promised to a primary that has not connected yet
+            // The replica is identical, and the primary of the handover has not connected yet.
             return record.state(Role.SECONDARY, Sync.CLEAN, 0, "waiting for the primary");
         }
         return record.state(record.role(), record.sync(), 0, detail);

@@ -49,10 +49,10 @@ import sfo.protocol.model.Volume;
  */
 final class QemuVolume {
     private static final Logger LOG = LoggerFactory.getLogger(QemuVolume.class);
-    /** A primary that was promised a target of equal content has this long to connect before the link counts as lost. */
+    /** How long the new primary of a handover has to connect before the link counts as lost. */
     private static final Duration FIRST_LINK = Duration.ofSeconds(10);
-    /** Of so many looks at a mirror that is well one asks everything. */
-    private static final int LOOKS_A_QUESTION = 5;
+    /** A healthy mirror gets a full examination once in this many probes. */
+    private static final int PROBES_PER_EXAMINATION = 5;
 
     final ReentrantLock lock = new ReentrantLock();
     final String group;
@@ -71,7 +71,7 @@ final class QemuVolume {
     final StallWatch stalls = new StallWatch();
     final RetryPause retries = new RetryPause();
     final LinkEvidence evidence = new LinkEvidence();
-    /** The bitmap of a primary whose mirror ended in order: empty for as long as both sides stay equal. */
+    /** The bitmap of writes since the mirror stopped cleanly. While it is empty, the replicas are identical. */
     static final String ORDERLY = "since-orderly-end";
 
     private final RecordFile file;
@@ -82,7 +82,7 @@ final class QemuVolume {
     private boolean linked;
     private boolean connected;
     private @Nullable Link link;
-    /** Whether the core daemon had something to say that no look has answered yet. */
+    /** Whether the core daemon has sent an event since the last examination. */
     private volatile boolean told = true;
 
     private volatile boolean waitsForReplica;
@@ -92,8 +92,8 @@ final class QemuVolume {
     private String broke = "";
 
     /**
-     * @param records folder of the durable records of the group
-     * @param folder of sockets and pid files
+     * @param records the directory of the group's mirror records
+     * @param folder the directory for sockets and pid files
      */
     QemuVolume(
             Exec exec,
@@ -167,7 +167,7 @@ final class QemuVolume {
         return volume.withBytes(Math.max(volume.bytes(), needRecord().volume().bytes()));
     }
 
-    /** Durable when this returns; only then may what it says be brought about. */
+    /** Stores the record durably. Call this before making the change that it describes. */
     void save(MirrorRecord next) throws HostException {
         MirrorRecord last = record().orElse(null);
         file.save(next);
@@ -185,8 +185,8 @@ final class QemuVolume {
     }
 
     /**
-     * As {@link #examine}, at less cost for a mirror that is well: its daemon tells what becomes of its jobs, and of its
-     * own end, and the connection is where it was. All that is asked now and then.
+     * A cheaper {@link #examine} for a healthy mirror. The daemon's events report job changes and its exit, so most
+     * probes check only the connection.
      */
     void look(Call call) throws HostException {
         boolean well = record().filter(now -> now.sync() == Sync.REPLICATING).isPresent();
@@ -194,7 +194,7 @@ final class QemuVolume {
                 && !told
                 && !vote.needsLook()
                 && coreDaemon.isMonitored()
-                && ++looks % LOOKS_A_QUESTION != 0
+                && ++looks % PROBES_PER_EXAMINATION != 0
                 && stillConnected()) {
             return;
         }
@@ -207,7 +207,7 @@ final class QemuVolume {
         }
     }
 
-    /** By the connection that was found last; the daemon is taken to live. */
+    /** Checks the last known connection, assuming that the daemon is running. */
     private boolean stillConnected() throws HostException {
         if (link == null) {
             return false;
@@ -226,7 +226,7 @@ final class QemuVolume {
             }
             return hears(silence);
         } catch (IOException e) {
-            return false; // examined, it says why
+            return false; // The full examination reports the cause.
         }
     }
 
@@ -234,7 +234,7 @@ final class QemuVolume {
         return silence.filter(s -> s.compareTo(Timings.REPLICA_TIMEOUT) < 0).isPresent();
     }
 
-    /** Brings the record up to what the daemons and their connections say now. */
+    /** Updates the record from the current state of the daemons and their connections. */
     void examine(Call call) throws HostException {
         MirrorRecord now = record().orElse(null);
         if (now == null) {
@@ -257,7 +257,7 @@ final class QemuVolume {
         }
     }
 
-    /** For any thread. */
+    /** May be called on any thread. */
     boolean waitsForReplica() {
         return waitsForReplica;
     }
@@ -316,11 +316,12 @@ final class QemuVolume {
     private void examineSecondary(MirrorRecord now, boolean connected, Call call) throws HostException {
         boolean block = now.volume().onLinkLoss() == Volume.LinkLoss.BLOCK;
         if (connected && now.sync() == Sync.LOST && block && !now.session().isEmpty()) {
-            save(now.in(Sync.REPLICATING, Instant.now())); // it came back by itself, and acknowledged nothing alone
+            save(now.in(
+                    Sync.REPLICATING, Instant.now())); // The primary reconnected, and acknowledged nothing meanwhile.
         } else if (!connected && now.sync() == Sync.REPLICATING && !mayStillCome(now)) {
             save(now.was(Role.SECONDARY, Sync.LOST, lastAlive(now), now.boot()));
             if (!block) {
-                Secondary.stopExport(this, call); // a new link needs a new export: nothing may arrive by the old one
+                Secondary.stopExport(this, call); // No late write may arrive through the old export.
             }
         }
     }
@@ -337,7 +338,7 @@ final class QemuVolume {
             if (connected) {
                 return;
             }
-            stopResync(call); // it might wait for the link for days
+            stopResync(call); // It could wait for the link for days.
         }
         MirrorJobs.Mirroring job = jobs.mirror(call);
         boolean mirrors = now.sync() == Sync.REPLICATING || now.sync() == Sync.BLOCKED;
@@ -348,10 +349,10 @@ final class QemuVolume {
         if (now.sync() == Sync.SYNCING) {
             jobs.pace(job, call);
         }
-        // the job itself notices a lost link only when it has something to write, and then waits for it
+        // The job notices a lost link only on its next write, and then waits for a reconnect.
         boolean ended = job == MirrorJobs.Mirroring.NONE
                 || (!connected && !block)
-                || (job == MirrorJobs.Mirroring.READY && now.sync() == Sync.SYNCING && lacks(now, call));
+                || (job == MirrorJobs.Mirroring.READY && now.sync() == Sync.SYNCING && hasUncopiedBlocks(now, call));
         if (mirrors && !block && job != MirrorJobs.Mirroring.NONE && vote.isHeld()) {
             vote.onLink(!connected || isUnanswered());
             return;
@@ -363,9 +364,8 @@ final class QemuVolume {
             return;
         }
         if (ended && (mirrors || now.sync() == Sync.SYNCING)) {
-            // where the others can't be cut off, clients wait for as long as QEMU lets them: so a failover can tell by
-            // the
-            // times that replicas are not of one instant
+            // If the other volumes' links cannot be blocked, hold writes for as long as QEMU allows. A failover can
+            // then tell from the loss times that the replicas are not consistent with each other.
             boolean waits = Instant.now().isBefore(lastAlive(now).plus(Timings.WRITE_HOLD));
             if (mirrors && !goesAlone() && job != MirrorJobs.Mirroring.NONE && waits) {
                 return;
@@ -373,7 +373,7 @@ final class QemuVolume {
             if (!mirrors && connected) {
                 retries.onFailure(System.nanoTime());
             }
-            // before anything else: from here on this side has writes that the other one lacks
+            // Record this first, because the next acknowledged write is missing from the replica.
             save(now.in(Sync.SOLO, mirrors ? lastAlive(now) : now.since()));
             endLink(call);
         } else if (job == MirrorJobs.Mirroring.READY && block && !connected) {
@@ -414,12 +414,12 @@ final class QemuVolume {
         core.dropRemote(call);
     }
 
-    /** From when this returns true, clients are told of writes that its replica lacks. */
+    /** Blocks the group's other links. If this returns true, the volume may acknowledge writes without its replica. */
     boolean goesAlone() {
         return sides.instant().end(this);
     }
 
-    /** Where every write of clients goes too, if this side could go on without that. For any thread. */
+    /** The current mirror target, if this primary is allowed to continue without it. May be called on any thread. */
     Optional<Target> replicatesTo() {
         try {
             return record().filter(now -> now.role() == Role.PRIMARY
@@ -428,17 +428,17 @@ final class QemuVolume {
                             && coreDaemon.running())
                     .flatMap(MirrorRecord::target);
         } catch (HostException unreadable) {
-            return Optional.empty(); // examined, it says why
+            return Optional.empty(); // The next examination reports the cause.
         }
     }
 
-    /** Whether a resync, whose agent died before it could tell, left something uncopied that another session's bitmap remembers. */
-    private boolean lacks(MirrorRecord now, Call call) throws HostException {
+    /** Whether another session's bitmap still has uncopied blocks, as after a resync whose agent died. */
+    private boolean hasUncopiedBlocks(MirrorRecord now, Call call) throws HostException {
         return core.bitmaps(call).entrySet().stream()
                 .anyMatch(bitmap -> bitmap.getValue() > 0 && !bitmap.getKey().equals(bitmap(now.session())));
     }
 
-    /** How long the mirror's connection has been silent, while it is established; bounds its silence as well. */
+    /** How long the mirror's connection has been silent; empty if there is none. Also sets its TCP timeout. */
     private Optional<Duration> silence() throws HostException {
         link = null;
         OptionalLong pid = coreDaemon.pid();
@@ -464,7 +464,7 @@ final class QemuVolume {
         }
     }
 
-    /** Whether the last look found the link alive. */
+    /** Whether the last probe found the link alive. */
     boolean connected() {
         return connected;
     }
@@ -475,12 +475,14 @@ final class QemuVolume {
         file.alive(when);
     }
 
-    /** When the link was last known to live: since then, the sides may differ. */
+    /** When the link was last seen alive. The replicas may differ from then on. */
     Instant lastAlive(MirrorRecord now) {
         return file.lastAlive(now);
     }
 
-    /** What a primary's content is once its daemons ended: as good as its replica's, unless it was alone. */
+    /**
+     * The record of a primary whose daemons have exited. It has no more data than its replica unless it was standalone.
+     */
     MirrorRecord ended(MirrorRecord primary) {
         boolean alone = primary.sync() == Sync.SOLO || primary.sync() == Sync.SYNCING;
         return alone
@@ -510,7 +512,7 @@ final class QemuVolume {
         return resync != null && resync.underWay() ? Optional.of(resync.progress()) : jobs.mirrorProgress(call);
     }
 
-    /** The copy that is being made of what it has alone. */
+    /** The split-brain copy in progress, if any. */
     @Nullable
     SplitBrainCopy kept() {
         return kept;
@@ -523,7 +525,7 @@ final class QemuVolume {
         kept = next;
     }
 
-    /** What last went wrong with it, for people. */
+    /** A description of the most recent problem. */
     String detail() {
         if (detail.isEmpty() && stalls.stalledRecently(System.nanoTime())) {
             return "the replica recently stopped completing writes; check its disk and the path MTU";
@@ -544,7 +546,11 @@ final class QemuVolume {
                 : bitmaps.values().stream().mapToLong(Long::longValue).max().orElse(0);
     }
 
-    /** Ends the front. @throws HostException that says where it is mounted, if it is */
+    /**
+     * Stops the front end.
+     *
+     * @throws HostException naming the mount point, if the volume is still mounted
+     */
     void takeDown(Call call) throws HostException {
         List<Mounts.Mount> mounts = Mounts.of(front.disk());
         if (!mounts.isEmpty()) {
@@ -567,12 +573,12 @@ final class QemuVolume {
         }
     }
 
-    /** What was written since {@code session} began, as the core daemon remembers it. */
+    /** The name of the bitmap that tracks writes since {@code session} began. */
     static String bitmap(String session) {
         return "since-" + session;
     }
 
-    /** Lets go of the daemons' monitors; they go on. */
+    /** Disconnects from the daemons, which keep running. */
     void release() {
         Resync current = resync;
         if (current != null) {

@@ -26,7 +26,7 @@ import sfo.ops.volume.state.RecordFile;
  */
 final class QemuVolumes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(QemuVolumes.class);
-    private static final Duration LOOK = Duration.ofSeconds(3);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
 
     private final Exec exec;
     private final Path data;
@@ -40,11 +40,11 @@ final class QemuVolumes implements AutoCloseable {
     private final List<Work> upkeep = new CopyOnWriteArrayList<>();
 
     /**
-     * Adopts those that are recorded, with what runs of them.
+     * Adopts the recorded volumes and their running daemons.
      *
-     * @param data folder of durable records
-     * @param run folder of sockets and pid files
-     * @param tick how often each is looked at
+     * @param data the directory for mirror records
+     * @param run the directory for sockets and pid files
+     * @param tick the interval between probes
      */
     QemuVolumes(Exec exec, Path data, Path run, StorageNetwork network, Duration tick) {
         this.exec = exec;
@@ -62,7 +62,7 @@ final class QemuVolumes implements AutoCloseable {
         ticking = watcher.scheduleWithFixedDelay(this::tick, 0, tick.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Has a folder for each group, with a record of each volume. */
+    /** The directory of the mirror records, with a subdirectory for each group. */
     Path records() {
         return data;
     }
@@ -87,7 +87,6 @@ final class QemuVolumes implements AutoCloseable {
         return sides.values().stream().filter(other -> other != side && other.group.equals(side.group));
     }
 
-    /** What keeps the replicas of a group together. */
     GroupConsistency instant() {
         return instant;
     }
@@ -96,7 +95,7 @@ final class QemuVolumes implements AutoCloseable {
         void on(QemuVolume side) throws HostException;
     }
 
-    /** Works on one volume alone. */
+    /** Runs the work with the volume locked. */
     void with(String group, String volume, Work work) throws HostException {
         QemuVolume side = of(group, volume);
         side.lock.lock();
@@ -107,7 +106,7 @@ final class QemuVolumes implements AutoCloseable {
         }
     }
 
-    /** {@code listener} is told group and volume of each side whose record changes. */
+    /** Calls {@code listener} with the group and volume whenever a record changes. */
     void watch(BiConsumer<String, String> listener) {
         listeners.add(listener);
     }
@@ -121,7 +120,7 @@ final class QemuVolumes implements AutoCloseable {
         sides.values().forEach(this::examine);
     }
 
-    /** Looks at it soon: a daemon had something to say. */
+    /** Schedules a probe at once, after a daemon's event. */
     void look(QemuVolume side) {
         lookAfter(side, Duration.ZERO);
     }
@@ -137,10 +136,10 @@ final class QemuVolumes implements AutoCloseable {
     private void examine(QemuVolume side) {
         try {
             if (!side.lock.tryLock(100, TimeUnit.MILLISECONDS)) {
-                return; // something is being done to it, and will leave it as it should be
+                return; // An operation holds the lock, and will update the record itself.
             }
             try {
-                side.look(Call.within(LOOK));
+                side.look(Call.within(PROBE_TIMEOUT));
                 side.detail("");
                 for (Work work : upkeep) {
                     work.on(side);
@@ -156,20 +155,20 @@ final class QemuVolumes implements AutoCloseable {
         }
     }
 
-    /** Its record changed. */
+    /** Notifies the listeners that the volume's record has changed. */
     void tell(QemuVolume side) {
         for (BiConsumer<String, String> listener : listeners) {
             listener.accept(side.group, side.name);
         }
     }
 
-    /** Lets go of everything; the daemons go on. */
+    /** Stops monitoring. The daemons keep running. */
     @Override
     public void close() {
         ticking.cancel(false);
-        watcher.shutdown(); // not by interrupt: a record that is being written is written
+        watcher.shutdown(); // No interrupt, which could abort the write of a record.
         try {
-            if (!watcher.awaitTermination(LOOK.toSeconds() + 1, TimeUnit.SECONDS)) {
+            if (!watcher.awaitTermination(PROBE_TIMEOUT.toSeconds() + 1, TimeUnit.SECONDS)) {
                 LOG.warn("Mirror monitoring did not stop; a storage daemon may be hung");
             }
         } catch (InterruptedException e) {

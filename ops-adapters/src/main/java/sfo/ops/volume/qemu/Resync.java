@@ -28,7 +28,10 @@ final class Resync {
     /** Large disks take days. */
     private static final Duration LIMIT = Duration.ofDays(30);
 
-    /** Where nothing can be frozen, as a pool, a write may come between the last copy and the mirror. */
+    /**
+     * The attempts at the last round. A pool cannot be frozen, so a write may arrive between that round and the
+     * mirror's start.
+     */
     private static final int LAST_ROUNDS = 10;
 
     private static final long ABANDON_MILLIS = 5_000;
@@ -128,7 +131,7 @@ final class Resync {
             copyDirty(false, call);
         }
         if (stopped) {
-            return false; // and nobody would end what begins now
+            return false; // Nothing would stop a job that starts now.
         }
         return side.frozen.during(call, () -> {
             for (int round = 0; round < LAST_ROUNDS && !stopped; round++) {
@@ -164,7 +167,7 @@ final class Resync {
         side.core.drop(CoreDaemon.ROUND, call);
     }
 
-    /** @return false if they cannot be compared */
+    /** @return false if the replicas cannot be compared */
     private boolean compare(Differences differences, Call call) throws HostException {
         long all = begun.volume().bytes();
         long[] found = {0};
@@ -195,8 +198,8 @@ final class Resync {
     }
 
     /**
-     * Within the limit, in rounds that each copy what was written during the last one; until little is left, or clients
-     * write more than the limit lets through, and nothing but speed can end it.
+     * Copies in rate-limited rounds, each covering the writes made during the previous one. Stops when little is left,
+     * or when clients write faster than the limit.
      */
     private void catchUp(Call call) throws HostException {
         long before = Long.MAX_VALUE;
@@ -208,7 +211,7 @@ final class Resync {
         }
     }
 
-    /** Bytes; as if there were some if the bitmap is gone. */
+    /** The bytes left to copy; never 0 if the bitmap is missing. */
     private long left(Call call) throws HostException {
         return side.core.bitmaps(call).getOrDefault(DIFFERENT, 1L);
     }
@@ -223,8 +226,8 @@ final class Resync {
                 side.save(side.needRecord().in(Sync.SOLO, begun.since()));
                 side.jobs.endJobs(call);
                 side.core.dropRemote(call);
-                // the secondary keeps its base, and this side the bitmap since then: the next try sends only that, or
-                // compares anew
+                // The replica keeps its base and the primary keeps that base's bitmap, so the next attempt sends only
+                // those changes or compares again.
                 side.core.dropBitmap(QemuVolume.bitmap(begun.session()), call);
             });
         } catch (HostException e) {
@@ -236,7 +239,10 @@ final class Resync {
         void run() throws HostException;
     }
 
-    /** Whoever stops this holds the lock and waits: then the work is his. */
+    /**
+     * Runs the work with the volume locked, unless the resync is stopped first. The stopping thread holds the lock, and
+     * cleans up itself.
+     */
     private void locked(Work work) throws HostException {
         try {
             while (!stopped) {

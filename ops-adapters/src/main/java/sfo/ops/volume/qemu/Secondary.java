@@ -27,12 +27,12 @@ import sfo.protocol.model.Volume;
 /** The mirror operations on the replica. Call with the {@link QemuVolume} locked. */
 final class Secondary {
     private static final Logger LOG = LoggerFactory.getLogger(Secondary.class);
-    /** In the name of an export: there is nothing on its disk yet. */
+    /** The base in an export's name if the replica is empty. */
     private static final String NO_BASE = "-";
-    /** In the place of a session: there is some of the volume, and nothing certain says which. */
+    /** The base of a replica that has data from an unknown session. */
     static final String SOME = "?";
 
-    /** Within which its daemon closes an export, or never will. */
+    /** A daemon that has not closed its export by then is hung. */
     private static final Duration STOP = Duration.ofSeconds(1);
     /** The same during a resync, when a busy disk may delay it and the {@link OlderCopy} would end with the daemon. */
     private static final Duration STOP_DURING_RESYNC = Duration.ofSeconds(10);
@@ -57,17 +57,17 @@ final class Secondary {
         side.examine(call);
         before = side.needRecord();
         if (!equal && takes(side, before, claim)) {
-            // a request that was asked before its primary connected: a replica in use is not begun anew
+            // A delayed request from before the primary connected must not reset a replica that is in use.
             String export = export(side, claim, before.session(), before.base());
             return new Target(volume.name(), mirror.address(), volume.port(), export);
         }
         boolean sameAddress = before.target().map(Target::host).equals(Optional.of(mirror.address()));
         if (!equal && before.volume().bytes() == volume.bytes() && sameAddress && offers(side, before, claim, call)) {
-            // asked again while its primary is on the way: an export that is closed under it may hang the daemon
+            // A repeated request. Keep the export, because closing it while the primary connects may hang the daemon.
             return before.target().orElseThrow();
         }
-        if (!equal && hasWritesOfItsOwn(before)) {
-            keep(mirror, side, before.of(volume), call);
+        if (!equal && hasDivergedWrites(before)) {
+            saveSplitBrainCopy(mirror, side, before.of(volume), call);
         }
         boolean waits = !equal && mayWait(before, volume, claim);
         String session = waits ? before.session() : RecordStamps.newSession();
@@ -79,7 +79,7 @@ final class Secondary {
             next = next.linked(session, base, Optional.empty())
                     .as(Role.SECONDARY, Sync.REPLICATING, RecordStamps.now());
         } else if (!waits) {
-            // the session begins when its primary does: until then this is what it was
+            // The session starts when the primary begins the resync. Until then, the replica keeps its state.
             next = offered(side, next).linked("", base, Optional.of(target));
         }
         side.save(next);
@@ -104,8 +104,8 @@ final class Secondary {
     }
 
     /**
-     * Nobody writes to it any more. QEMU hangs for ever if the connection of a primary breaks off as it says hello, and the
-     * export is closed then: such a daemon is killed. A replica's holds nothing but the older state of a resync.
+     * Closes the export. QEMU hangs if a primary's connection broke during the handshake, and is then killed. That
+     * loses nothing but the {@link OlderCopy} of a resync.
      */
     static void stopExport(QemuVolume side, Call call) throws HostException {
         if (side.coreDaemon.running()) {
@@ -121,16 +121,17 @@ final class Secondary {
         }
     }
 
-    /** An asynchronous primary is always ahead of its replica, unless its mirror ended in order. */
-    private static boolean hasWritesOfItsOwn(MirrorRecord record) {
+    /** An asynchronous primary is always ahead of its replica, unless its mirror stopped cleanly. */
+    private static boolean hasDivergedWrites(MirrorRecord record) {
         boolean ahead = record.volume().mirrorsAsynchronously()
                 && (record.role() == Role.PRIMARY || record.sync() == Sync.LOST);
         return record.role() != Role.SECONDARY
                 && (ahead || record.sync() == Sync.SOLO || record.sync() == Sync.SYNCING);
     }
 
-    /** Returns when the other primary may overwrite it. */
-    private static void keep(QemuMirror mirror, QemuVolume side, MirrorRecord before, Call call) throws HostException {
+    /** Saves a split-brain copy, and throws until it is complete. */
+    private static void saveSplitBrainCopy(QemuMirror mirror, QemuVolume side, MirrorRecord before, Call call)
+            throws HostException {
         SplitBrainCopy kept = side.kept();
         if (kept == null || kept.failed() || !kept.isOf(before)) {
             Path folder = mirror.keptFolder(side.group, before.volume());
@@ -149,7 +150,7 @@ final class Secondary {
         return is.was(Role.SECONDARY, whole ? Sync.LOST : is.sync(), is.since(), is.boot());
     }
 
-    /** From here on it is neither what it was nor what its primary has. */
+    /** Marks the replica as inconsistent before the resync starts. */
     static void begins(QemuVolume side, Claim claim, Target target, Call call) throws HostException {
         side.examine(call);
         MirrorRecord record = side.needRecord();
@@ -181,8 +182,9 @@ final class Secondary {
     }
 
     /**
-     * With the policy BLOCK the primary's writes wait for this very export, and nothing was acknowledged without it: the
-     * same session goes on. A primary whose writes do not wait refuses it; closing the target first ends the session.
+     * Whether the session can continue. With the policy BLOCK, the primary's writes wait for this same export, and none
+     * was acknowledged without it. A primary that did not wait refuses the export; closing the target then ends the
+     * session.
      */
     static boolean mayWait(MirrorRecord before, Volume volume, Claim claim) {
         return volume.onLinkLoss() == Volume.LinkLoss.BLOCK
@@ -230,7 +232,10 @@ final class Secondary {
         stopExport(side, call);
     }
 
-    /** What an export's name says of the replica's content: the session that it is from, or {@link #SOME}; empty if it has none. */
+    /**
+     * The base in an export's name: the session that the replica's data is from, or {@link #SOME}; empty if it has no
+     * data.
+     */
     static Optional<String> base(Target target) {
         String base = target.export().substring(target.export().lastIndexOf('/') + 1);
         return base.equals(NO_BASE) || base.isEmpty() ? Optional.empty() : Optional.of(base);

@@ -26,7 +26,7 @@ import sfo.ops.exec.Tools;
 final class IscsiSessions {
     private static final Pattern LUN = Pattern.compile("ip-(.+:\\d+)-iscsi-(.+)-lun-\\d+");
     private static final String TOOL = "iscsiadm";
-    /** Exit codes of open-iscsi: there is a session already; there is no such session, or no such target known. */
+    /** The exit codes of iscsiadm for an existing session, and for an unknown session or target. */
     private static final int EXISTS = 15;
 
     private static final int NONE = 21;
@@ -36,8 +36,8 @@ final class IscsiSessions {
     private final Path data;
 
     /**
-     * @param tool what is started for {@code iscsiadm}
-     * @param data has a folder for each session of ours, with a file for each disk that needs it
+     * @param tool the {@code iscsiadm} executable
+     * @param data holds a directory for each of our sessions, with a file for each disk that uses it
      */
     IscsiSessions(Exec exec, String tool, Path data) {
         this.exec = exec;
@@ -53,7 +53,7 @@ final class IscsiSessions {
         return Tools.lacks(Map.of(TOOL, "open-iscsi"), false, "iscsi_tcp");
     }
 
-    /** Returns when the disk is there; at once if it is none of a target. */
+    /** Logs in and waits for the disk to appear. Does nothing unless it is an iSCSI LUN. */
     synchronized void begin(Path disk, Call call) throws HostException {
         Matcher lun = LUN.matcher(String.valueOf(disk.getFileName()));
         if (!lun.matches()) {
@@ -65,7 +65,7 @@ final class IscsiSessions {
             return;
         }
         try {
-            // before it begins: whoever ends it must know
+            // Record the session before the login, so that it can be closed after a crash.
             Durable.write(session.resolve(lun.group()), new byte[0]);
         } catch (IOException e) {
             throw new HostException("cannot write in " + session + ": " + e.getMessage(), e);
@@ -89,7 +89,7 @@ final class IscsiSessions {
         }
     }
 
-    /** Nobody needs that disk any more here. */
+    /** Releases the disk, and logs out if no other disk uses its session. */
     synchronized void end(Path disk, Call call) throws HostException {
         Matcher lun = LUN.matcher(String.valueOf(disk.getFileName()));
         if (!lun.matches()) {
@@ -106,7 +106,7 @@ final class IscsiSessions {
         return data.resolve(lun.group(1) + "-" + lun.group(2));
     }
 
-    /** By which disks. */
+    /** The disks that use the session. */
     private static List<String> needed(Path session) throws HostException {
         if (!Files.exists(session)) {
             return List.of();
@@ -128,16 +128,16 @@ final class IscsiSessions {
         }
     }
 
-    /** @param fine an exit code that is no failure, beside 0 */
+    /** @param fine another exit code besides 0 that counts as success */
     private Output node(Call call, Matcher lun, int fine, String... words) throws HostException {
         List<String> argv = new ArrayList<>(List.of(tool, "--mode=node"));
         argv.addAll(List.of("--targetname=" + lun.group(2), "--portal=" + lun.group(1)));
         argv.addAll(List.of(words));
-        Output said = exec.run(call, argv, "");
-        if (!said.ok() && said.exit() != fine) {
-            throw new HostException(
-                    String.join(" ", argv) + " exited with " + said.exit() + ": " + (said.out() + said.err()).strip());
+        Output output = exec.run(call, argv, "");
+        if (!output.ok() && output.exit() != fine) {
+            throw new HostException(String.join(" ", argv) + " exited with " + output.exit() + ": "
+                    + (output.out() + output.err()).strip());
         }
-        return said;
+        return output;
     }
 }

@@ -25,7 +25,7 @@ record ReservationKey(long value) {
         return sum.getValue() >>> (32 - bits);
     }
 
-    /** Of a disk that nobody has any more: lower than any claim's, and still none of those who had it. */
+    /** The key of a released disk. It is lower than any claim's key, and differs from those of all former owners. */
     ReservationKey released() {
         return new ReservationKey((value >>> VOLUME << VOLUME) | 1);
     }
@@ -38,12 +38,12 @@ record ReservationKey(long value) {
         return (value >>> GENERATION) & 0xffffff;
     }
 
-    /** For people. */
+    /** Describes the key for messages. */
     String words() {
         return (generation() == 0 ? "a released claim" : "claim " + generation()) + " (key " + this + ")";
     }
 
-    /** As {@code sg_persist} takes it. */
+    /** The format that {@code sg_persist} accepts. */
     @Override
     public String toString() {
         return "0x" + Long.toHexString(value);

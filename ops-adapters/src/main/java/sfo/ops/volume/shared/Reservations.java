@@ -23,18 +23,21 @@ import sfo.ops.exec.Tools;
  * has the lower one.
  */
 final class Reservations {
-    /** Write exclusive, registrants only: others may read, as their kernels do, and whoever looks at a replica. */
+    /** Write Exclusive, Registrants Only. Other hosts can still read, which their kernels and agents need. */
     private static final String TYPE = "--prout-type=5";
 
     private static final String TOOL = "sg_persist";
-    /** Exit codes of sg3-utils; from 50 on they are errors of the system: EINVAL and ENOTTY of what is no SCSI disk. */
+    /**
+     * The exit codes of sg3-utils for a disk without reservations. Codes above 50 are 50 plus an errno, here EINVAL and
+     * ENOTTY.
+     */
     private static final Set<Integer> NOT_OFFERED = Set.of(5, 9, 50 + 22, 50 + 25);
 
     private static final int CONFLICT = 24;
-    /** What happened to a disk it tells each host once, before it answers it. */
+    /** The exit code with which a disk reports an event once to each host, instead of running the command. */
     private static final int UNIT_ATTENTION = 6;
 
-    private static final int TOLD_AT_MOST = 5;
+    private static final int MAX_UNIT_ATTENTIONS = 5;
 
     private static final Pattern OUTLIVES_POWER = Pattern.compile("\\(PTPL_C\\): ([01])\\s");
     private static final Pattern KEYS = Pattern.compile(
@@ -52,8 +55,8 @@ final class Reservations {
     }
 
     /**
-     * @param tool what is started for {@code sg_persist}
-     * @param blocks has what the kernel tells of each block device
+     * @param tool the {@code sg_persist} executable
+     * @param blocks the sysfs directory of block devices
      */
     Reservations(Exec exec, String tool, Path blocks) {
         this.exec = exec;
@@ -84,13 +87,13 @@ final class Reservations {
         if (Exec.find(tool).isEmpty()) {
             return Optional.of("the command " + tool + ", which reserves disks, is missing: apt-get install sg3-utils");
         }
-        Output said = run(device, call, "--in", "--readonly", "--report-capabilities");
-        if (NOT_OFFERED.contains(said.exit())) {
+        Output output = run(device, call, "--in", "--readonly", "--report-capabilities");
+        if (NOT_OFFERED.contains(output.exit())) {
             return Optional.of("the disk does not support persistent reservations (SCSI-3)");
         }
-        Matcher outlives = OUTLIVES_POWER.matcher(need(device, said));
+        Matcher outlives = OUTLIVES_POWER.matcher(need(device, output));
         if (!outlives.find()) {
-            throw garbage(device, said.out());
+            throw unexpectedOutput(device, output.out());
         }
         return outlives.group(1).equals("1")
                 ? Optional.empty()
@@ -98,21 +101,21 @@ final class Reservations {
     }
 
     /**
-     * By which keys hosts may write there, should it be reserved.
+     * The registered keys, whose hosts may write to the reserved disk.
      *
-     * @param like a key of the volume that is on it
-     * @throws HostException also if one is not of that volume
+     * @param like any key of the volume on the disk
+     * @throws HostException also if a key belongs to something else
      */
     Set<ReservationKey> registered(Path device, ReservationKey like, Call call) throws HostException {
-        String said = need(device, run(device, call, "--in", "--readonly", "--read-keys"));
-        Matcher found = KEYS.matcher(said);
+        String output = need(device, run(device, call, "--in", "--readonly", "--read-keys"));
+        Matcher found = KEYS.matcher(output);
         if (!found.find()) {
-            throw garbage(device, said);
+            throw unexpectedOutput(device, output);
         }
         List<String> each =
                 KEY.matcher(found.group(2)).results().map(it -> it.group(1)).toList();
         if (!found.group(1).equals(each.isEmpty() ? "there are NO" : String.valueOf(each.size()))) {
-            throw garbage(device, said);
+            throw unexpectedOutput(device, output);
         }
         Set<ReservationKey> keys = new HashSet<>();
         each.forEach(key -> keys.add(key(key)));
@@ -120,18 +123,18 @@ final class Reservations {
             if (!key.isOfSameVolume(like)) {
                 throw new HostException(device + " is reserved by key " + key
                         + ", which does not belong to this volume: another host or group uses the disk. If it is no longer in use, run: "
-                        + clearing(device));
+                        + clearCommand(device));
             }
         }
         return keys;
     }
 
-    /** By whose key it is reserved. */
+    /** The key that holds the reservation. */
     private Optional<ReservationKey> holder(Path device, Call call) throws HostException {
-        String said = need(device, run(device, call, "--in", "--readonly", "--read-reservation"));
-        Matcher found = HOLDER.matcher(said);
+        String output = need(device, run(device, call, "--in", "--readonly", "--read-reservation"));
+        Matcher found = HOLDER.matcher(output);
         if (!found.find()) {
-            throw garbage(device, said);
+            throw unexpectedOutput(device, output);
         }
         return Optional.ofNullable(found.group(1)).map(Reservations::key);
     }
@@ -140,13 +143,13 @@ final class Reservations {
         return new ReservationKey(Long.parseUnsignedLong(digits, 16));
     }
 
-    /** What a person types to make a disk anybody's who reaches it. */
-    private static String clearing(Path device) {
+    /** The command with which an administrator clears all reservations. */
+    private static String clearCommand(Path device) {
         return "sg_persist --out --register-ignore --param-sark=1 " + device
                 + " && sg_persist --out --clear --param-rk=1 " + device;
     }
 
-    /** Who took the disk from this host, which had it by one of {@code own}; empty if nobody did. */
+    /** Describes the reservation if its key is not one of {@code own}. */
     Optional<String> takenFrom(Path device, List<ReservationKey> own, Call call) throws HostException {
         return holder(device, call)
                 .filter(holder -> !own.contains(holder))
@@ -154,18 +157,18 @@ final class Reservations {
     }
 
     /**
-     * Reserves a disk that is not {@link #lacking}; hosts with lower claims write nothing there from now on, nor what they
-     * have under way.
+     * Reserves a disk that supports reservations. Hosts with lower claims can no longer write, and their pending writes
+     * are aborted.
      *
-     * @param own by one of which this host has it already, {@code key} among them, and may have it mounted; empty if it has
-     *     it not
-     * @throws HostException also if the disk knows a claim that is not lower, or was taken from this host
+     * @param own the keys under which this host may have the disk mounted, including {@code key}; empty if it does not
+     *     have the disk
+     * @throws HostException also if the disk has an equal or higher claim, or was taken from this host
      */
     void take(Path device, ReservationKey key, List<ReservationKey> own, Call call) throws HostException {
         Set<ReservationKey> known = lower(device, key, own, call);
         Optional<ReservationKey> has = own.stream().filter(known::contains).findFirst();
         if (has.isEmpty() && !own.isEmpty()) {
-            // what is mounted here is no longer what is there: it must not be written to ever again
+            // If another host took the disk, the local mount is stale and must never write again.
             Optional<String> taken = takenFrom(device, own, call);
             if (taken.isPresent()) {
                 throw new HostException(taken.get()
@@ -176,10 +179,10 @@ final class Reservations {
             if (has.isEmpty()) {
                 out(device, call, "--register-ignore", "--param-aptpl", "--param-sark=" + key);
             } else if (!has.get().equals(key)) {
-                // a conflict if it was taken from this host meanwhile
+                // Fails with a conflict if another host has taken the disk meanwhile.
                 register(device, has.get(), key.toString(), call);
             }
-            // looked at anew: what this host had registered before, others may have given up
+            // Read the keys again, because the registrations may have changed.
             for (ReservationKey other : lower(device, key, own, call)) {
                 if (!other.equals(key)) {
                     preempt(device, key, other, call);
@@ -195,7 +198,7 @@ final class Reservations {
         } catch (HostException e) {
             if (has.isEmpty()) {
                 try {
-                    release(device, key, call); // who is registered may write
+                    release(device, key, call); // A leftover registration would allow writes.
                 } catch (HostException left) {
                     e.addSuppressed(left);
                 }
@@ -204,7 +207,11 @@ final class Reservations {
         }
     }
 
-    /** All keys there. @throws HostException if one of another host is not lower than {@code key} */
+    /**
+     * Returns all registered keys.
+     *
+     * @throws HostException unless every other host's key is lower than {@code key}
+     */
     private Set<ReservationKey> lower(Path device, ReservationKey key, List<ReservationKey> own, Call call)
             throws HostException {
         Set<ReservationKey> known = registered(device, key, call);
@@ -213,23 +220,25 @@ final class Reservations {
                 throw new HostException(device + " is reserved by " + other.words() + ", which is not lower than "
                         + key.words()
                         + ", so the reservation is refused; to find the active appliance, run: sfo status. If no host has the disk mounted, run: "
-                        + clearing(device));
+                        + clearCommand(device));
             }
         }
         return known;
     }
 
     private void preempt(Path device, ReservationKey key, ReservationKey other, Call call) throws HostException {
-        Output said = run(device, call, "--out", "--preempt-abort", TYPE, "--param-rk=" + key, "--param-sark=" + other);
-        boolean gone = said.exit() == CONFLICT && !registered(device, key, call).contains(other);
+        Output output =
+                run(device, call, "--out", "--preempt-abort", TYPE, "--param-rk=" + key, "--param-sark=" + other);
+        boolean gone =
+                output.exit() == CONFLICT && !registered(device, key, call).contains(other);
         if (!gone) {
-            need(device, said);
+            need(device, output);
         }
     }
 
     /**
-     * This host, which may have it by {@code key}, has let go of the disk. It stays reserved until the next claim, whichever:
-     * one from whom it was taken may live on, with a file system in memory that is no longer the one on the disk.
+     * Releases the disk, but keeps it reserved until the next claim. A preempted host may still be running with a stale
+     * mount.
      */
     void release(Path device, ReservationKey key, Call call) throws HostException {
         if (holder(device, call).equals(Optional.of(key))) {
@@ -239,11 +248,11 @@ final class Reservations {
         }
     }
 
-    /** Takes {@code key} of this host from the disk, if it is there, and with it the reservation. */
+    /** Unregisters this host's key if it is registered, which also ends its reservation. */
     void leave(Path device, ReservationKey key, Call call) throws HostException {
-        Output said = registering(device, key, "0", call);
-        if (said.exit() != CONFLICT) {
-            need(device, said);
+        Output output = registering(device, key, "0", call);
+        if (output.exit() != CONFLICT) {
+            need(device, output);
         }
     }
 
@@ -251,7 +260,7 @@ final class Reservations {
         need(device, registering(device, was, is, call));
     }
 
-    /** The last one to register decides for all whether the disk remembers them without power. */
+    /** Always sets APTPL, because the last registration decides whether all of them survive a power loss. */
     private Output registering(Path device, ReservationKey was, String is, Call call) throws HostException {
         return run(device, call, "--out", "--register", "--param-aptpl", "--param-rk=" + was, "--param-sark=" + is);
     }
@@ -266,24 +275,24 @@ final class Reservations {
         List<String> argv = new ArrayList<>(List.of(tool, "--no-inquiry"));
         argv.addAll(List.of(words));
         argv.add(device.toString());
-        Output said = exec.run(call, argv, "");
-        for (int told = 1; told < TOLD_AT_MOST && said.exit() == UNIT_ATTENTION; told++) {
-            said = exec.run(call, argv, "");
+        Output output = exec.run(call, argv, "");
+        for (int told = 1; told < MAX_UNIT_ATTENTIONS && output.exit() == UNIT_ATTENTION; told++) {
+            output = exec.run(call, argv, "");
         }
-        return said;
+        return output;
     }
 
-    private static String need(Path device, Output said) throws HostException {
-        if (!said.ok()) {
+    private static String need(Path device, Output output) throws HostException {
+        if (!output.ok()) {
             throw new HostException("cannot determine the reservation of " + device + ": " + TOOL + " exited with "
-                    + said.exit() + (said.exit() == CONFLICT ? " (reserved by another host)" : "") + ": "
-                    + (said.out() + said.err()).strip());
+                    + output.exit() + (output.exit() == CONFLICT ? " (reserved by another host)" : "") + ": "
+                    + (output.out() + output.err()).strip());
         }
-        return said.out();
+        return output.out();
     }
 
-    private static HostException garbage(Path device, String said) {
+    private static HostException unexpectedOutput(Path device, String output) {
         return new HostException("cannot determine the reservation of " + device + ": " + TOOL + " printed \""
-                + said.strip() + "\"; expected the output format of sg3-utils 1.46");
+                + output.strip() + "\"; expected the output format of sg3-utils 1.46");
     }
 }

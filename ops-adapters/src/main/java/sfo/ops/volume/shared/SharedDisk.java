@@ -54,8 +54,8 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     private final List<BiConsumer<String, String>> listeners = new CopyOnWriteArrayList<>();
 
     /**
-     * @param data folder of durable records
-     * @param address this appliance's, for people
+     * @param data the directory for mirror records
+     * @param address this appliance's address, for display
      */
     public SharedDisk(Path data, String address, Exec exec) {
         this(data, address, exec, new Reservations(exec), new IscsiSessions(exec, data.resolve(".sessions")));
@@ -101,11 +101,11 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         return Path.of(volume.shared().orElseThrow());
     }
 
-    /** Its device, where the kernel has it. */
+    /** The volume's device node, with symbolic links resolved. */
     public static Path device(Volume volume) {
         Path named = name(volume);
         try {
-            return named.toRealPath(); // below /dev/disk are links
+            return named.toRealPath();
         } catch (IOException notThere) {
             return named;
         }
@@ -121,7 +121,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         return record.role() == Role.PRIMARY && record.ofThisBoot();
     }
 
-    // --- who may mount it
+    // --- promotion and demotion
 
     @Override
     public Adapter<PrimaryVolume> primary() {
@@ -151,7 +151,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             }
             Facts primary =
                     Facts.of("role", "primary", "claim", Json.text(record.get().claim()));
-            // it may have been reserved anew, and not yet recorded
+            // The disk may already be reserved with the new key before the record says so.
             return takenFrom(record.get(), List.of(key(record.get()), key(resource)), call)
                     .map(taken -> primary.with("taken", taken))
                     .orElse(primary);
@@ -219,7 +219,10 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         }
     }
 
-    /** Another one may mount it as soon as this side says that it let go: a container may still hold a copy of the mount. */
+    /**
+     * Waits until the device is unused, because a peer may mount it right after the release. A container may still hold
+     * a copy of the mount.
+     */
     private static void awaitFree(Volume volume, Call call) throws HostException {
         Path device = device(volume);
         long patience = System.nanoTime() + Mounts.BUSY_RETRY.toNanos();
@@ -236,7 +239,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         }
     }
 
-    // --- what the disk itself knows of that
+    // --- reservations
 
     private static ReservationKey key(PrimaryVolume resource) {
         return ReservationKey.of(resource.group(), resource.volume().name(), resource.claim());
@@ -246,7 +249,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         return ReservationKey.of(record.group(), record.volume().name(), record.claim());
     }
 
-    /** @param guarded whether it has to be one that keeps others out */
+    /** @param guarded whether the disk must support reservations */
     private void take(Path device, ReservationKey key, List<ReservationKey> own, boolean guarded, Call call)
             throws HostException {
         Optional<String> lacking = reservations.lacking(device, call);
@@ -259,7 +262,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         }
     }
 
-    /** A disk that does not answer keeps the keys: the next claim takes it all the same. */
+    /** Releases the disk if it responds. Otherwise the keys remain, and the next claim preempts them. */
     private void release(Volume volume, List<ReservationKey> own, Call call) {
         Path device = device(volume);
         try {
@@ -275,10 +278,10 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         }
     }
 
-    /** The next volume there may be another one, and its claims begin at 1. */
+    /** Removes this host's keys, because a later volume on the disk starts its claims at 1. */
     private void leave(RecordFile file, MirrorRecord record, Call call) {
         try {
-            reached(file, record.volume(), call, device -> {
+            withSession(file, record.volume(), call, device -> {
                 if (Files.exists(device) && reservations.lacking(device, call).isEmpty()) {
                     reservations.leave(device, key(record), call);
                     reservations.leave(device, key(record).released(), call);
@@ -291,10 +294,10 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     }
 
     /**
-     * Who took it from this host, where it was primary.
+     * Describes the claim that has preempted this primary, if any.
      *
-     * @param own by which this host may have it
-     * @throws HostException also if somebody else has the disk
+     * @param own the keys that this host may hold
+     * @throws HostException also if the disk has keys of something other than this volume
      */
     private Optional<String> takenFrom(MirrorRecord record, List<ReservationKey> own, Call call) throws HostException {
         Path device = device(record.volume());
@@ -314,8 +317,8 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         void close() throws HostException;
     }
 
-    /** With a session where the disk needs one; it goes on afterwards only where the volume is served. */
-    private <T> T reached(RecordFile file, Volume volume, Call call, Look<T> look) throws HostException {
+    /** Runs the action in an iSCSI session if the disk needs one. Only a primary keeps the session afterwards. */
+    private <T> T withSession(RecordFile file, Volume volume, Call call, Look<T> look) throws HostException {
         boolean primary = file.record().filter(SharedDisk::isPrimary).isPresent();
         Session session = () -> {
             if (!primary) {
@@ -328,21 +331,21 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         }
     }
 
-    // --- what a mirror has
+    // --- the Mirror interface
 
-    /** No plan has such a step for it. */
+    /** Plans never have a mirror step for a shared disk. */
     @Override
     public Adapter<MirroredVolume> mirrored() {
         throw new UnsupportedOperationException("a shared disk is not mirrored");
     }
 
-    /** In a session, which the state alone does not begin. */
+    /** Unlike {@link #state}, this opens an iSCSI session if necessary. */
     @Override
     public Found reach(String group, Volume volume, Call call) throws HostException {
         RecordFile file = file(group, volume.name());
         synchronized (file) {
             try {
-                return reached(
+                return withSession(
                         file,
                         volume,
                         call,
@@ -364,7 +367,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             }
             MirrorRecord record = file.need();
             Path device = device(volume);
-            // there is a session to a target while somebody needs it
+            // A LUN has no device on a standby, which keeps no session.
             if (!Files.exists(device) && (isPrimary(record) || !volume.isLun())) {
                 new StandbyLock(exec, file).release(call);
                 return record.state(
@@ -428,14 +431,14 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         RecordFile file = file(group, volume.name());
         synchronized (file) {
             create(group, volume, call);
-            reached(file, volume, call, device -> {
+            withSession(file, volume, call, device -> {
                 identity(group, volume).require(false, call);
                 return device;
             });
         }
     }
 
-    /** Nothing is made: the device is there. */
+    /** Checks and records the existing device. */
     @Override
     public void create(String group, Volume volume, Call call) throws HostException {
         RecordFile file = file(group, volume.name());
@@ -443,7 +446,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             if (file.record().filter(SharedDisk::isPrimary).isPresent()) {
                 return;
             }
-            reached(file, volume, call, device -> {
+            withSession(file, volume, call, device -> {
                 if (!Files.exists(device)) {
                     throw new HostException(device + " does not exist; expected the disk of volume " + volume.name()
                             + "at this path on every member; see: lsblk");
@@ -462,7 +465,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         }
     }
 
-    /** One that has such a file system already keeps it, with all that is there. */
+    /** Keeps an existing file system of the volume's type, with its data. */
     @Override
     public void format(String group, Volume volume, Call call) throws HostException {
         Path point = data.resolve(group).resolve(volume.name() + ".format");
@@ -490,12 +493,12 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                 leave(file, record.get(), call);
             }
             new StandbyLock(exec, file).release(call);
-            file.forget(); // the disk is not ours to empty
+            file.forget(); // The disk's content is left intact.
             identity(group, volume).forget();
         }
     }
 
-    /** Nothing is opened: it is the word that this side has let go of the disk. */
+    /** Opens no export. The result only confirms that this appliance has released the disk. */
     @Override
     public Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException {
         RecordFile file = file(group, volume.name());
@@ -515,7 +518,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     @Override
     public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) {}
 
-    /** Whoever serves it says so. */
+    /** Records the active appliance's confirmation. */
     @Override
     public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
         RecordFile file = file(group, volume.name());

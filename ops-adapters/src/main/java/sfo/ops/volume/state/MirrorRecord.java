@@ -84,18 +84,18 @@ public record MirrorRecord(
                 bootIdentity());
     }
 
-    /** What it becomes now. */
+    /** A copy in a new state, entered during this boot. */
     public MirrorRecord as(Role newRole, Sync newSync, Instant newSince) {
         return was(newRole, newSync, newSince, bootIdentity());
     }
 
-    /** What it became in an earlier boot, or in this one, and is only known now. */
+    /** A copy in a state that was entered earlier, possibly during another boot. */
     public MirrorRecord was(Role newRole, Sync newSync, Instant then, String thatBoot) {
         return new MirrorRecord(
                 version, group, volume, newRole, claim, seen, newSync, then, session, base, target, prior, thatBoot);
     }
 
-    /** Again what it was before its promotion. */
+    /** Restores the state from before the promotion. */
     public MirrorRecord again(Prior before) {
         return under(before.claim()).was(before.role(), before.sync(), before.since(), before.boot());
     }
@@ -121,7 +121,7 @@ public record MirrorRecord(
                 version, group, volume, role, claim, seen, sync, since, newSession, newBase, newTarget, prior, boot);
     }
 
-    /** Clients may have written to it: a primary is no longer what it was before. */
+    /** Drops a primary's prior state, which cannot be restored once clients may have written. */
     public MirrorRecord served() {
         return role == Role.PRIMARY ? after(Optional.empty()) : this;
     }
@@ -131,7 +131,9 @@ public record MirrorRecord(
                 version, group, volume, role, claim, seen, sync, since, session, base, target, newPrior, boot);
     }
 
-    /** Whether all that was acknowledged is on its disk: what only its cache had is gone with the power. */
+    /**
+     * Whether the disk has every acknowledged write. An asynchronous replica may have lost cached writes in a reboot.
+     */
     @JsonIgnore
     public boolean isCertain() {
         return volume.mode() == Volume.Mode.SYNCHRONOUS || ofThisBoot();
@@ -141,7 +143,7 @@ public record MirrorRecord(
         return boot.equals(bootIdentity());
     }
 
-    /** The kernel's boot id and the start of process 1: namespaces share the first, containers differ in the second. */
+    /** The kernel's boot ID and the start time of process 1, which distinguishes containers that share a kernel. */
     static String bootIdentity() {
         try {
             String stat = Files.readString(Path.of("/proc/1/stat"), StandardCharsets.ISO_8859_1);
@@ -152,7 +154,7 @@ public record MirrorRecord(
         }
     }
 
-    /** As it is told to others, whichever kind of mirror it is of. */
+    /** The state to report to other members. */
     public MirrorState state(Role asRole, Sync asSync, long behind, String detail) {
         return new MirrorState(
                 group,

@@ -24,7 +24,7 @@ public final class RecordFile {
     private final Path seen;
     private @Nullable MirrorRecord record;
 
-    /** @param folder the group's */
+    /** @param folder the directory of the group's records */
     public RecordFile(String group, String volume, Path folder) {
         this.group = group;
         this.volume = volume;
@@ -37,7 +37,7 @@ public final class RecordFile {
         return file.resolveSibling(volume + "." + extension);
     }
 
-    /** Those of all volumes below a folder that has one for each group. */
+    /** The records of all volumes, in a directory with one subdirectory per group. */
     public static List<RecordFile> all(Path data) throws HostException {
         List<RecordFile> found = new ArrayList<>();
         if (!Files.isDirectory(data)) {
@@ -77,7 +77,7 @@ public final class RecordFile {
                 + " was never created on this appliance; on the active appliance, run: sfo status " + group));
     }
 
-    /** Durable when this returns; only then may what it says be brought about. */
+    /** Stores the record durably. Call this before making the change that it describes. */
     public synchronized void save(MirrorRecord next) throws HostException {
         if (next.equals(record)) {
             return;
@@ -100,7 +100,10 @@ public final class RecordFile {
         record = null;
     }
 
-    /** Not fsynced: after a power cut it may be older than the truth, which only makes the replica look worse. */
+    /**
+     * Records that the link is alive, without an fsync. A time that is lost in a power cut only makes the replica look
+     * older.
+     */
     public void alive(Instant when) throws HostException {
         try {
             if (!Files.exists(seen)) {
@@ -112,7 +115,7 @@ public final class RecordFile {
         }
     }
 
-    /** When the link was last known to live: since then, the sides may differ. */
+    /** When the link was last seen alive. The replicas may differ from then on. */
     public Instant lastAlive(MirrorRecord now) {
         try {
             Instant last = Files.getLastModifiedTime(seen).toInstant();

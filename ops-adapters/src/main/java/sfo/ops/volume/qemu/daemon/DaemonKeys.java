@@ -29,11 +29,11 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
 
     private static final String OBJECT = "keys";
     /**
-     * Within hours a mirror has sent so many records that TLS 1.3 changes its keys in mid-connection, which broke other
-     * long connections of QEMU (its issue 1937); TLS 1.2 never does.
+     * Disables TLS 1.3. It rekeys a busy connection within hours, which has broken long-lived QEMU connections (QEMU
+     * issue 1937).
      */
     private static final String PRIORITY = "NORMAL:-VERS-TLS1.3";
-    /** No secret: ffdhe2048 of RFC 7919. A server that finds none looks for primes of its own, for a second or more. */
+    /** The public group ffdhe2048 of RFC 7919. Without it, the server spends a second or more generating primes. */
     private static final String DH_PARAMETERS = """
             -----BEGIN DH PARAMETERS-----
             MIIBCAKCAQEA//////////+t+FRYortKmq/cViAnPTzx2LnFg84tNpWp4TZBFGQz
@@ -115,11 +115,11 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
     }
 
     /**
-     * Has the daemon read them, anew each time: they may have been replaced since.
+     * Makes the daemon reload the keys, which may have been replaced.
      *
-     * @param endpoint what it is going to be: {@code server} or {@code client}
-     * @return the name by which its commands refer to them
-     * @throws HostException naming the file that does not serve, and why: it has expired, or is not meant for this use
+     * @param endpoint {@code server} or {@code client}
+     * @return the ID by which QMP commands refer to the keys
+     * @throws HostException naming the file that is unusable, for example because it has expired
      */
     private String readBy(StorageDaemon daemon, String endpoint, Call call) throws HostException {
         Map<String, Path> links = Map.of(
@@ -133,7 +133,7 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
         try {
             daemon.execute(call, "object-del", Map.of("id", OBJECT));
         } catch (Qmp.Refused firstTime) {
-            // it has none to forget
+            // The daemon has not loaded any keys yet.
         }
         try {
             daemon.execute(

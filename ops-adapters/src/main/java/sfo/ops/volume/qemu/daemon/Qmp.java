@@ -28,7 +28,7 @@ import sfo.protocol.json.Json;
  * threads may send commands concurrently. Events are passed to the listener on the connection's own thread.
  */
 public final class Qmp implements AutoCloseable {
-    /** A command that the daemon refused: its own words. */
+    /** The daemon's error reply to a command. */
     public static final class Refused extends HostException {
         private static final long serialVersionUID = 1L;
 
@@ -51,7 +51,7 @@ public final class Qmp implements AutoCloseable {
         this.events = events;
     }
 
-    /** @param events told every event, and an empty (missing) node when the connection has ended */
+    /** @param events receives every event, and an empty (missing) node when the connection has ended */
     static Qmp connect(Path socket, Call call, Consumer<JsonNode> events) throws HostException {
         SocketChannel channel;
         try {
@@ -83,7 +83,11 @@ public final class Qmp implements AutoCloseable {
         return open;
     }
 
-    /** Sends one command and returns its {@code return}. @throws Refused with the daemon's words if it says no */
+    /**
+     * Sends one command and returns its {@code return}.
+     *
+     * @throws Refused with the daemon's error message
+     */
     JsonNode execute(Call call, String command, Map<String, ?> arguments) throws HostException {
         long id = ids.incrementAndGet();
         CompletableFuture<JsonNode> reply = new CompletableFuture<>();

@@ -35,21 +35,20 @@ public final class StorageDaemon {
     public static final String TOOL = "qemu-storage-daemon";
     private static final Logger LOG = LoggerFactory.getLogger(StorageDaemon.class);
     private static final Duration POLL = Duration.ofMillis(2);
-    /** A start that failed is looked for only after this: a healthy one has answered by then. */
+    /** Check for a failed start only after this time, by which a healthy daemon has answered. */
     private static final Duration HEALTHY = Duration.ofMillis(500);
     /**
-     * For the first answer of a new one. While it starts, two of its threads take connections, and now and then one of
-     * them waits for the next client for ever, or both take the same one and the daemon ends (seen with QEMU 7.2 on a busy
-     * machine, once in some thousand starts). Or both read what the first client says, and mix up its letters, for as long as
-     * it stays: so it leaves after the first answer.
+     * The time limit for a new daemon's first answer. During startup, two threads of QEMU 7.2 race to accept
+     * connections, so on a busy machine it hangs or exits about once in a few thousand starts. Both threads may also
+     * read from the first connection and garble its input, so the agent reconnects after the first answer.
      */
     private static final Duration FIRST_ANSWER = Duration.ofSeconds(3);
 
     /**
-     * Programs and libraries of all such daemons, by device and inode. When memory runs out the kernel would drop them first, and could not read them again:
-     * there is no room until a daemon has written what waits for it.
+     * The daemons' executables and libraries, locked in memory, by device and inode. Under memory pressure the kernel
+     * would evict them, and could not read them back until a daemon had written out dirty pages.
      */
-    private static final Map<String, MappedByteBuffer> KEPT = new ConcurrentHashMap<>();
+    private static final Map<String, MappedByteBuffer> LOCKED_CODE = new ConcurrentHashMap<>();
 
     /** By default, malloc maps and unmaps the buffer of every large request, and each of its pages then faults. */
     private static final Map<String, String> MALLOC = Map.of(
@@ -62,7 +61,10 @@ public final class StorageDaemon {
     private final ReentrantLock connecting = new ReentrantLock();
     private volatile @Nullable Qmp connection;
 
-    /** @param folder where its socket, pid file and log lie: {@code name.qmp}, {@code name.pid}, {@code name.log} */
+    /**
+     * @param folder the directory for its socket, pid file and log: {@code name.qmp}, {@code name.pid},
+     *     {@code name.log}
+     */
     public StorageDaemon(Exec exec, Path folder, String name, Consumer<JsonNode> events) {
         this.exec = exec;
         this.folder = folder;
@@ -74,7 +76,7 @@ public final class StorageDaemon {
         return pid().isPresent();
     }
 
-    /** Its process, if it runs. */
+    /** The process ID, if the daemon is running. */
     public OptionalLong pid() {
         try {
             long pid = Long.parseLong(Files.readString(pidFile()).strip());
@@ -82,12 +84,12 @@ public final class StorageDaemon {
                 return OptionalLong.of(pid);
             }
         } catch (IOException | NumberFormatException none) {
-            // no pid file, or one that was cut off: it does not run, or is just starting
+            // A missing or truncated pid file means that the daemon is stopped or just starting.
         }
         return OptionalLong.empty();
     }
 
-    /** Starts it with these arguments and waits until its monitor answers; nothing if it runs. */
+    /** Starts the daemon unless it is running, and waits until its monitor answers. */
     public void start(List<String> arguments, Call call) throws HostException {
         while (!running()) {
             launch(arguments, call);
@@ -97,7 +99,7 @@ public final class StorageDaemon {
                 disconnect();
                 monitor(first);
             } catch (HostException e) {
-                kill(call); // nobody uses it yet
+                kill(call); // Safe, because nothing uses it yet.
                 String cause = e.getMessage() + "; its log: " + lastWords();
                 if (call.left().isZero()) {
                     throw new HostException(cause, e);
@@ -127,7 +129,7 @@ public final class StorageDaemon {
                 "--pidfile",
                 pidFile().toString()));
         long begun = System.nanoTime();
-        startAsDisk(argv);
+        startAsIoFlusher(argv);
         while (!Files.exists(monitor()) || !running()) {
             call.check("starting " + TOOL + ", the " + name + " daemon in " + folder);
             if (System.nanoTime() - begun > HEALTHY.toNanos() && all().isEmpty()) {
@@ -138,8 +140,11 @@ public final class StorageDaemon {
         }
     }
 
-    /** As prctl(2) demands of whoever serves a disk: else, short of memory, it may wait for what it alone can write. */
-    private void startAsDisk(List<String> argv) throws HostException {
+    /**
+     * Starts the daemon as an I/O flusher, see prctl(2). Otherwise, under memory pressure, it could wait for its own
+     * writeback.
+     */
+    private void startAsIoFlusher(List<String> argv) throws HostException {
         try {
             if (!Native.startsDisks(true)) {
                 LOG.info("{} may hang when memory runs out: the agent does not have CAP_SYS_RESOURCE", folder);
@@ -154,7 +159,10 @@ public final class StorageDaemon {
         }
     }
 
-    /** The connection to its monitor, made anew if it is gone; by one thread, since a second client is never greeted. */
+    /**
+     * The QMP connection, which is reopened if necessary. Only one thread connects, because QEMU does not greet a
+     * second client.
+     */
     public Qmp monitor(Call call) throws HostException {
         String waiting = "waiting for the monitor of the " + name + " daemon in " + folder;
         try {
@@ -170,7 +178,7 @@ public final class StorageDaemon {
             if (current == null || !current.isOpen()) {
                 current = Qmp.connect(monitor(), call, events);
                 connection = current;
-                pid().ifPresent(StorageDaemon::keep);
+                pid().ifPresent(StorageDaemon::protectFromMemoryPressure);
             }
             return current;
         } finally {
@@ -178,8 +186,8 @@ public final class StorageDaemon {
         }
     }
 
-    /** When memory runs out, others are ended before what serves a disk, and its program stays in memory. */
-    private static void keep(long pid) {
+    /** Exempts the daemon from the OOM killer, and locks its code in memory. */
+    private static void protectFromMemoryPressure(long pid) {
         Path process = Path.of("/proc", String.valueOf(pid));
         try {
             Files.writeString(process.resolve("oom_score_adj"), "-1000");
@@ -190,9 +198,10 @@ public final class StorageDaemon {
             for (String line : Files.readAllLines(process.resolve("maps"), StandardCharsets.ISO_8859_1)) {
                 String[] map = line.split(" +", 6); // addresses, rights, offset, device, inode, name
                 String file = map[3] + " " + map[4];
-                if (map[1].equals("r-xp") && !map[4].equals("0") && !KEPT.containsKey(file)) {
-                    // not by its name: an upgrade may have put another file there
-                    KEPT.put(file, Native.lock(process.resolve("map_files").resolve(map[0])));
+                if (map[1].equals("r-xp") && !map[4].equals("0") && !LOCKED_CODE.containsKey(file)) {
+                    // Do not open it by name, because an upgrade may have replaced the file.
+                    LOCKED_CODE.put(
+                            file, Native.lock(process.resolve("map_files").resolve(map[0])));
                 }
             }
         } catch (IOException e) {
@@ -217,7 +226,7 @@ public final class StorageDaemon {
         return pid.isPresent() && ProcFs.hasBlockedThread(pid.getAsLong());
     }
 
-    /** Whether it can tell what happens. */
+    /** Whether the QMP connection is open, so that events arrive. */
     public boolean isMonitored() {
         Qmp current = connection;
         return current != null && current.isOpen();
@@ -227,7 +236,7 @@ public final class StorageDaemon {
         return monitor(call).execute(call, command, arguments);
     }
 
-    /** Ends it in order (everything written is flushed), by force if that takes too long, and waits until it is gone. */
+    /** Stops the daemon cleanly, which flushes its writes, or kills it after a timeout. Waits for its exit. */
     public void end(Call call) throws HostException {
         disconnect();
         for (ProcessHandle process : all()) {
@@ -252,13 +261,13 @@ public final class StorageDaemon {
         }
     }
 
-    /** Ends it at once, whatever it does, and waits until it is gone; what it wrote to its files is there. */
+    /** Kills the daemon and waits for its exit. Completed writes are not lost. */
     public void kill(Call call) throws HostException {
         all().forEach(ProcessHandle::destroyForcibly);
         end(call);
     }
 
-    /** Lets go of the monitor; the daemon goes on. */
+    /** Closes the QMP connection. The daemon keeps running. */
     public void disconnect() {
         if (connection != null) {
             connection.close();
@@ -275,7 +284,7 @@ public final class StorageDaemon {
         }
     }
 
-    /** For a key=value argument of QEMU, in which a comma separates. */
+    /** Escapes commas for a key=value argument of QEMU. */
     public static String escaped(Path path) {
         return path.toString().replace(",", ",,");
     }
@@ -292,7 +301,7 @@ public final class StorageDaemon {
         return folder.resolve(name + ".log");
     }
 
-    /** A daemon that was started by an agent that ended before the pid file was there. */
+    /** Stops a daemon without a pid file, left by an agent that died while starting it. */
     private void endUnlisted(Call call) throws HostException {
         if (!all().isEmpty()) {
             end(call);
