@@ -157,17 +157,7 @@ class AutoServiceTest {
     }
 
     static Stream<UnaryOperator<GroupDefinition>> changes() {
-        Terms leased = new Terms(List.of("w"), Optional.of(new Lease(5)));
-        return Stream.of(
-                d -> d.above(9),
-                d -> d.withInterfaces(List.of()),
-                d -> d.withVolumes(List.of()),
-                d -> d.withShares(List.of()),
-                d -> d.withTargets(List.of()),
-                d -> d.on(leased),
-                d -> d.towards(leased),
-                d -> d.towards(leased).settled(),
-                d -> d.withLease(Optional.of(new Lease(5))));
+        return Stream.concat(GroupChanges.all(), Stream.of(d -> d.withTargets(List.of())));
     }
 
     @ParameterizedTest

@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -104,21 +102,8 @@ class IscsiTargetTest {
         assertThat(Json.read(Json.text(more), GroupDefinition.class)).isEqualTo(more);
     }
 
-    static Stream<UnaryOperator<GroupDefinition>> changes() {
-        Terms leased = new Terms(List.of("w"), Optional.of(new Lease(5)));
-        return Stream.of(
-                d -> d.above(9),
-                d -> d.withInterfaces(List.of()),
-                d -> d.withVolumes(List.of()),
-                d -> d.withShares(List.of()),
-                d -> d.on(leased),
-                d -> d.towards(leased),
-                d -> d.towards(leased).settled(),
-                d -> d.withLease(Optional.of(new Lease(5))));
-    }
-
     @ParameterizedTest
-    @MethodSource("changes")
+    @MethodSource("sfo.protocol.model.GroupChanges#all")
     void otherGroupChangesPreserveTargets(UnaryOperator<GroupDefinition> change) {
         List<IscsiTarget> targets = List.of(target(List.of(LUN)));
         GroupDefinition bare = new GroupDefinition("g1", 3, "a", List.of("a", "b"), List.of(), List.of(), List.of());

@@ -1,6 +1,10 @@
 package sfo.agent.rules.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.agent.rules.member.Voting.after;
+import static sfo.agent.rules.member.Voting.answer;
+import static sfo.agent.rules.member.Voting.at;
+import static sfo.agent.rules.member.Voting.failover;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -15,7 +19,6 @@ import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
-import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.election.Vote;
 import sfo.agent.rules.saga.SagaInput;
@@ -43,12 +46,7 @@ class MemberRulesTest {
     private static final Claim A1 = Sample.claim(1, "a");
     private static final Claim MINE = Sample.claim(2, "b");
     private static final Claim A2 = Sample.claim(2, "a");
-    private static final Member B =
-            new Member("files", "b", "boot", Optional.empty(), "run:", (group, volume) -> "/srv/" + volume);
-
-    private static Moment at(long millis) {
-        return new Moment(NOON.plusMillis(millis), millis * 1_000_000, "moment-" + millis, Map.of());
-    }
+    private static final Member B = Voting.member("b");
 
     private static GroupState heldBy(Claim claim) {
         return GroupState.EMPTY
@@ -63,21 +61,6 @@ class MemberRulesTest {
 
     private static Decision decide(GroupState state, Memory memory, long millis, Input input) {
         return MemberRules.on(B, state, memory, at(millis), input);
-    }
-
-    private static OperatorRequest failover() {
-        return new OperatorRequest.Failover(
-                new Requests.Failover(
-                        "files", Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), false, false),
-                new Requests.Operator(0, "root", ""));
-    }
-
-    private static Answer answer(Decision decision) {
-        return decision.effects().stream()
-                .filter(MemberEffect.Reply.class::isInstance)
-                .map(act -> ((MemberEffect.Reply) act).answer())
-                .findFirst()
-                .orElseThrow();
     }
 
     @Test
@@ -457,14 +440,6 @@ class MemberRulesTest {
         assertThat(gap.apply(new GroupEvent.CaughtUp(gap.ordinal() + 1, "", NOON))
                         .abstains())
                 .isFalse();
-    }
-
-    private static GroupState after(GroupState state, Decision decision) {
-        GroupState next = state;
-        for (GroupEvent event : decision.events()) {
-            next = next.apply(event);
-        }
-        return next;
     }
 
     @Test

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import sfo.agent.rules.Sample;
@@ -24,8 +23,7 @@ class UnstorableTest {
     private static final GroupState HELD = GroupState.EMPTY
             .apply(new GroupEvent.Defined(1, Sample.group(), NOON))
             .apply(new GroupEvent.ClaimKnown(2, Sample.claim(1, "a"), "created", NOON));
-    private static final Member B =
-            new Member("files", "b", "boot", Optional.empty(), "run:", (group, volume) -> "/srv/" + volume);
+    private static final Member B = Voting.member("b");
 
     private static Decision on(GroupState state, Memory memory, long millis, boolean storable, Input input) {
         Moment now = new Moment(NOON.plusMillis(millis), millis * 1_000_000, "moment-" + millis, Map.of(), storable);

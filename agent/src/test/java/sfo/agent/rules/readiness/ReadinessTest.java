@@ -157,22 +157,26 @@ class ReadinessTest {
                 .isEmpty();
     }
 
+    private static List<Reason> assessTank(GroupDefinition group, Sync sync, Optional<Instant> death) {
+        return ReadinessRules.assess(new ReadinessRules.Input(
+                group,
+                "b",
+                "a",
+                Map.of("tank", mirror(sync, Optional.of(NOON))),
+                List.of(),
+                Optional.of(NOON),
+                death,
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                List.of()));
+    }
+
     @Test
     void sharedDiskCanBeMissingButNeverBehind() {
         GroupDefinition group = Sample.with(List.of(), List.of(Sample.shared("tank")), List.of());
         for (Sync sync : Sync.values()) {
-            List<Reason> reasons = ReadinessRules.assess(new ReadinessRules.Input(
-                    group,
-                    "b",
-                    "a",
-                    Map.of("tank", mirror(sync, Optional.of(NOON))),
-                    List.of(),
-                    Optional.of(NOON),
-                    Optional.empty(),
-                    Optional.empty(),
-                    List.of(),
-                    List.of(),
-                    List.of()));
+            List<Reason> reasons = assessTank(group, sync, Optional.empty());
             assertThat(reasons)
                     .extracting(Reason::code)
                     .isEqualTo(sync == Sync.FAILED ? List.of("MIRROR-UNFIT") : List.of());
@@ -185,18 +189,7 @@ class ReadinessTest {
         Volume tank = zfs ? Sample.dataset("tank") : Sample.subvolume("tank");
         GroupDefinition group = Sample.with(List.of(), List.of(tank), List.of());
         for (Sync sync : List.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN)) {
-            List<Reason> reasons = ReadinessRules.assess(new ReadinessRules.Input(
-                    group,
-                    "b",
-                    "a",
-                    Map.of("tank", mirror(sync, Optional.of(NOON))),
-                    List.of(),
-                    Optional.of(NOON),
-                    Optional.of(NOON.plusMillis(1)),
-                    Optional.empty(),
-                    List.of(),
-                    List.of(),
-                    List.of()));
+            List<Reason> reasons = assessTank(group, sync, Optional.of(NOON.plusMillis(1)));
             if (sync == Sync.CLEAN) {
                 assertThat(reasons).isEmpty();
             } else {

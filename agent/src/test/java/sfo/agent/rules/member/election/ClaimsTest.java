@@ -436,10 +436,8 @@ class ClaimsTest {
 
     // --- a definition that changed on one side of a partition
 
-    @Test
-    void fetchesNewerDefinitionAndUsesItsVoters() {
-        GroupDefinition older = Sample.group();
-        GroupDefinition newer = new GroupDefinition(
+    private static GroupDefinition withThirdMember(GroupDefinition older) {
+        return new GroupDefinition(
                 "files",
                 older.version() + 1,
                 "a",
@@ -447,6 +445,12 @@ class ClaimsTest {
                 older.interfaces(),
                 older.volumes(),
                 older.shares());
+    }
+
+    @Test
+    void fetchesNewerDefinitionAndUsesItsVoters() {
+        GroupDefinition older = Sample.group();
+        GroupDefinition newer = withThirdMember(older);
         OneMember a = OneMember.serving("a", newer, A1);
         OneMember b = OneMember.of("b", older, A1);
         Wire healed = new Wire(a, b);
@@ -463,14 +467,7 @@ class ClaimsTest {
     @Test
     void takesVotersFromNewerDefinitionInConfigBackup() {
         GroupDefinition older = Sample.group();
-        GroupDefinition newer = new GroupDefinition(
-                "files",
-                older.version() + 1,
-                "a",
-                List.of("a", "b", "c"),
-                older.interfaces(),
-                older.volumes(),
-                older.shares());
+        GroupDefinition newer = withThirdMember(older);
         OneMember b = OneMember.of("b", older, A1).wants(OneMember.failover());
         b.proved(OneMember.failover(), new Assessment(newer, "a", List.of(), Optional.empty()));
         assertThat(b.proposed()).containsOnlyKeys("a", "c");

@@ -1,6 +1,10 @@
 package sfo.agent.rules.member.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.agent.rules.member.Voting.after;
+import static sfo.agent.rules.member.Voting.at;
+import static sfo.agent.rules.member.Voting.failover;
+import static sfo.agent.rules.member.Voting.member;
 
 import java.time.Instant;
 import java.util.List;
@@ -23,12 +27,10 @@ import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
-import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.election.Vote;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
-import sfo.protocol.control.Requests;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
@@ -45,14 +47,6 @@ class LeaseMachineTest {
     private static final Claim A1 = Sample.claim(1, "a");
     private static final Member A = member("a");
     private static final Member B = member("b");
-
-    private static Member member(String self) {
-        return new Member("files", self, "boot", Optional.empty(), "run:", (group, volume) -> "/srv/" + volume);
-    }
-
-    private static Moment at(long millis) {
-        return new Moment(NOON.plusMillis(millis), millis * 1_000_000, "moment-" + millis, Map.of());
-    }
 
     private static GroupState knows(Optional<Lease> lease) {
         return GroupState.EMPTY
@@ -91,14 +85,6 @@ class LeaseMachineTest {
                 .filter(MemberEffect.PassUntil.class::isInstance)
                 .map(MemberEffect.PassUntil.class::cast)
                 .toList();
-    }
-
-    private static GroupState after(GroupState state, Decision decision) {
-        GroupState next = state;
-        for (GroupEvent event : decision.events()) {
-            next = next.apply(event);
-        }
-        return next;
     }
 
     @Test
@@ -150,13 +136,6 @@ class LeaseMachineTest {
         Decision heard = MemberRules.on(A, state, Memory.fresh(0), at(100), beat("b", A1, Map.of("a", "run:0"), false));
         assertThat(passes(heard)).isEmpty();
         assertThat(heard.events()).isEmpty();
-    }
-
-    private static OperatorRequest failover() {
-        return new OperatorRequest.Failover(
-                new Requests.Failover(
-                        "files", Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), false, false),
-                new Requests.Operator(0, "root", ""));
     }
 
     private static Decision assessed(GroupState state, Memory memory, long millis) {
