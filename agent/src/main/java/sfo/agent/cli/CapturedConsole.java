@@ -77,7 +77,7 @@ final class CapturedConsole implements Console {
 
     @Override
     public void onDetach(String text) {
-        // Nobody would read it.
+        // Live updates are dropped, because the output is read only at the end.
     }
 
     @Override

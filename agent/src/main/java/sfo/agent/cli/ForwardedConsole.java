@@ -52,7 +52,7 @@ final class ForwardedConsole implements Console {
         this.copies = copies;
     }
 
-    /** True for the first caller only. */
+    /** Returns true only to the first caller, which starts the command. */
     synchronized boolean claimStart() {
         boolean first = !started;
         started = true;
@@ -120,7 +120,7 @@ final class ForwardedConsole implements Console {
         return answer;
     }
 
-    @SuppressWarnings("WaitNotInLoop") // The callers loop.
+    @SuppressWarnings("WaitNotInLoop") // May return early, so callers must check their condition in a loop.
     private synchronized void pause(Duration most) {
         try {
             wait(most.toMillis() + 1);

@@ -90,7 +90,7 @@ final class ForwardingRoute {
                 | InvalidPathException
                 | Session.NotReady
                 | CompletionException e) {
-            // The command meets the same fault here, and reports it.
+            // Run the command locally, where it meets the same error and reports it.
             return Optional.empty();
         }
     }

@@ -114,7 +114,7 @@ final class SupportBundleCommand extends Subcommand {
         return new BundleSources(Optional.empty(), settings, run, journal(), Optional.empty(), missing);
     }
 
-    /** Without the values, which may be secrets. */
+    /** Lists where the errors are, without their values, which may be secrets. */
     private static String locations(SettingsErrors errors) {
         return errors.problems().stream()
                 .map(problem -> problem.key() + " at " + problem.file() + ":" + problem.line())

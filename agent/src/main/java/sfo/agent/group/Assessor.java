@@ -324,7 +324,7 @@ final class Assessor {
         return watch.wires().thenApply(wires -> judge(from, wires, evidence, lastSign.get(), began));
     }
 
-    /** Only silence is reused. Anything else is asked again. */
+    /** Reuses a recent probe only if it found silence, and otherwise probes again. */
     private CompletionStage<DossierView> reuse(
             Watch watch,
             GroupDefinition group,

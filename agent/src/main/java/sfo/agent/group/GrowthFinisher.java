@@ -34,7 +34,7 @@ import sfo.protocol.peer.MirrorMessage;
  */
 final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
     private static final Duration RETRY = Duration.ofSeconds(2);
-    /** After the same error twice. */
+    /** The retry interval after the same error has occurred twice. */
     private static final Duration SLOW_RETRY = Duration.ofSeconds(10);
     /** Growing a file system of many terabytes takes minutes. */
     private static final Duration LIMIT = Duration.ofHours(1);

@@ -11,7 +11,7 @@ import sfo.protocol.json.Json;
  * @param handler is given the name in the caller's certificate and the request. It may block for some seconds.
  */
 public record PeerEndpoint<Q>(String path, Class<Q> request, BiFunction<String, Q, Object> handler, int maxBytes) {
-    /** For small requests. */
+    /** Uses the default size limit, which suits small requests. */
     public PeerEndpoint(String path, Class<Q> request, BiFunction<String, Q, Object> handler) {
         this(path, request, handler, 64 << 10);
     }

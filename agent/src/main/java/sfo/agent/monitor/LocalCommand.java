@@ -29,7 +29,7 @@ record LocalCommand(List<String> argv, Exec exec) implements Channel {
         try {
             output = exec.run(Call.within(LIMIT), command, Json.text(message) + "\n");
         } catch (HostException e) {
-            // Its message would show the arguments, which may hold secrets.
+            // The exception's message would show the arguments, which may hold secrets.
             throw new IOException("it could not be run to its end within " + LIMIT.toSeconds() + " s", e);
         }
         if (!output.ok()) {

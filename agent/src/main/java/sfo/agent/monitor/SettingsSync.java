@@ -153,7 +153,7 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
         return outcomes;
     }
 
-    /** Nothing takes effect that is not stored. */
+    /** Stores newer settings before it puts them into effect. */
     private synchronized SharedSettings.Reply adopt(SharedSettings other) {
         SharedSettings merged = current.merge(other);
         try {

@@ -52,7 +52,7 @@ public final class Probe<T> {
         try {
             current.get(Math.max(0, left), TimeUnit.NANOSECONDS);
         } catch (TimeoutException stillRunning) {
-            // The caller sees that in runningSince.
+            // The caller detects the timeout through runningSince.
         } catch (ExecutionException e) {
             throw new HostException("a probe failed: " + e.getCause(), e);
         } catch (InterruptedException e) {

@@ -28,7 +28,7 @@ import sfo.protocol.model.Share;
 final class ServerProbes {
     private static final Duration INTERVAL = Duration.ofMillis(2_900);
     private static final Duration TIMEOUT = Duration.ofSeconds(6);
-    /** A server that is being restarted on purpose is back by then. */
+    /** The delay before a second probe, by which a deliberately restarted server is back. */
     private static final Duration SECOND_TRY = Duration.ofMillis(300);
 
     private interface Request {

@@ -19,7 +19,7 @@ import sfo.ops.volume.fs.Mounts;
 final class WriteProbe {
     /** Without a completed request for this long, a volume hangs. Any completed request makes it merely slow. */
     static final Duration HANG = Duration.ofSeconds(6);
-    /** For a volume without I/O counters, where only the time tells. */
+    /** The hang timeout for a volume without I/O counters, whose progress cannot be observed. */
     private static final Duration HANG_UNCOUNTED = Duration.ofSeconds(30);
 
     /** A held write may wait for any length of time. */
@@ -135,7 +135,7 @@ final class WriteProbe {
             boolean thorough = urgent || obstacle.isPresent() || runs++ % CREATE_EVERY == 0;
             return write(idle.isInUse(counter(), System.nanoTime()) || urgent, thorough && cover.isEmpty());
         } catch (HostException e) {
-            throw new IllegalStateException(e.getMessage(), e); // Says nothing about the volume.
+            throw new IllegalStateException(e.getMessage(), e); // This failure is no evidence of a fault in the volume.
         }
     }
 

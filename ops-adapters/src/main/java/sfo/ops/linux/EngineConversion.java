@@ -69,7 +69,7 @@ record EngineConversion(String self, QemuMirror builtIn, DrbdMirror drbd) {
         }
         Optional<MirrorRecord> left = volume.managedDrbd().isPresent() ? former(group, volume) : Optional.empty();
         if (left.isPresent()) {
-            builtIn.destroy(group, left.get().volume(), call); // This leaves a device as it is.
+            builtIn.destroy(group, left.get().volume(), call); // A backing device is left intact.
         }
     }
 

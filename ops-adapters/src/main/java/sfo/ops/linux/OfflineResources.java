@@ -63,7 +63,7 @@ final class OfflineResources {
         for (String mount : mounts.values()) {
             try {
                 if (!AllocatedFiles.isMounted(Path.of(mount))) {
-                    return faults; // That is a fault of the appliance, and must fail the whole operation.
+                    return faults; // This is a fault of the appliance, and must fail the whole operation.
                 }
             } catch (IOException e) {
                 throw new HostException("cannot inspect " + mount + ": " + e, e);

@@ -133,7 +133,7 @@ final class LunLinks {
         });
     }
 
-    /** For files that no server has open any more. */
+    /** Releases the links of files that no server has open any more. */
     void release(Collection<LunFile> files) throws HostException, IOException {
         reinstate(files);
         forServed(files, (file, served) -> file.unlink());

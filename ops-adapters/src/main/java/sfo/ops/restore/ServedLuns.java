@@ -225,7 +225,7 @@ final class ServedLuns {
             stop(file);
             links.release(List.of(file));
         } else {
-            return; // Only LIO can still read it. The status asks the operator.
+            return; // Only LIO can still read the file. The status asks the operator to act.
         }
         start();
         worker.wake();

@@ -72,7 +72,7 @@ final class StateCopy {
             Durable.sync(point);
         }
         if (!VolumeIdentity.isIntact(home)) {
-            forgetIdentity(); // The administrator is told to remove a damaged one.
+            forgetIdentity(); // The administrator is told to remove a damaged file.
         }
         ids = databases.read();
         unsettled = false;

@@ -26,7 +26,7 @@ public final class ApplyPlan {
         CREATE,
         UPDATE,
         REMOVE,
-        /** The file lacks it, and it stays. */
+        /** The object is missing from the file, but is not removed. */
         KEEP
     }
 
@@ -57,7 +57,7 @@ public final class ApplyPlan {
     final boolean prune;
     final String name;
     GroupDefinition draft;
-    /** The volumes whose entries have problems. They cause no further problems. */
+    /** The volumes with invalid entries. References to them cause no follow-on errors. */
     final Set<String> faulty = new HashSet<>();
 
     private final List<Difference> differences = new ArrayList<>();
@@ -115,7 +115,7 @@ public final class ApplyPlan {
         steps.add(new Command(command.list(), false));
     }
 
-    /** For what the file lacks. Returns whether it is to be removed. */
+    /** Records an object that the file lacks, and returns whether it is to be removed. */
     boolean removes(String object) {
         differs(prune ? Action.REMOVE : Action.KEEP, object, prune ? "" : "not in the file; --prune removes it");
         return prune;

@@ -29,7 +29,7 @@ final class Entry {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
-    /** In the largest unit that is exact; empty for 0. */
+    /** Formats a size in the largest unit that is exact; empty for 0. */
     static String size(long bytes) {
         int unit = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
         return bytes == 0

@@ -25,7 +25,7 @@ import sfo.protocol.model.Terms;
 
 /** Plans the creation of a group, or the changes of its voters and failover interfaces. */
 record GroupPlanner(ApplyPlan plan, Section file) {
-    /** The group without its resources. What has a problem is replaced by something harmless. */
+    /** Reads the group without its resources. Invalid values are replaced by harmless placeholders. */
     static GroupDefinition read(Section file, ApplyPlan.Site site) {
         String name = file.required("group", "the group's name", text -> Names.name("group", text))
                 .orElse("unnamed");

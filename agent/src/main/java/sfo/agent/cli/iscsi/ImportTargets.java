@@ -109,7 +109,7 @@ final class ImportTargets extends Subcommand {
         return yes || json ? answer.with(view) : answer;
     }
 
-    /** Empty if all were imported. */
+    /** Imports the targets and returns the failure, if any. */
     private Optional<Answer> importAll(TargetImport.View view, TargetImporter source) {
         boolean changed = false;
         for (TargetImport.Taken taken : view.targets()) {

@@ -19,7 +19,7 @@ final class ResyncBar {
                         .orElse("time left unknown");
     }
 
-    /** {@code copying 4.2G of 10G}. */
+    /** Formats the progress, such as {@code copying 4.2G of 10G}. */
     static String amount(ResyncProgress resync) {
         return resync.totalBytes() == 0
                 ? resync.phase()

@@ -12,7 +12,7 @@ import sfo.ops.exec.SecretFile;
 
 /** The option that says where a new password comes from. A password is never an argument. */
 final class PasswordSource {
-    /** Samba accepts no more. */
+    /** Samba's limit on the length of a password. */
     private static final int MAX_BYTES = 255;
 
     @Option(

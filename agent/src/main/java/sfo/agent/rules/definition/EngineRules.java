@@ -11,7 +11,7 @@ import sfo.protocol.model.Volume;
 public final class EngineRules {
     private EngineRules() {}
 
-    /** @param why completes "because" */
+    /** @param why the reason, as a clause that follows the word "because" */
     public record Choice(Engine engine, String why) {
         public String describe() {
             return engine.word() + ", because " + why;

@@ -92,7 +92,7 @@ public final class GrowthRules {
         }
     }
 
-    /** As {@code --size} accepts it, without rounding. */
+    /** Formats a size as {@code --size} accepts it, without rounding. */
     public static String shown(long bytes) {
         int unit = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
         return (bytes >> (10 * unit)) + List.of("", "K", "M", "G", "T").get(unit);

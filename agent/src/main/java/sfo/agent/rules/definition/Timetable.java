@@ -27,7 +27,7 @@ public final class Timetable {
     /** A run that is overdue by more than this counts as missed. */
     static final Duration MISSED = Duration.ofMinutes(2);
 
-    /** The difference between two clocks that is taken for normal. */
+    /** The tolerated difference between two appliances' clocks. */
     private static final Duration SKEW = Duration.ofMinutes(5);
 
     private static final Map<String, String> NICKNAMES =

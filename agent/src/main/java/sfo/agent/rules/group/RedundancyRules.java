@@ -13,7 +13,7 @@ import sfo.protocol.model.ResyncProgress;
 
 /** Tells an operator for how long a change of the standby reduces redundancy. */
 public final class RedundancyRules {
-    /** By then a resync has a steady rate. */
+    /** The time after which a resync's rate is steady enough for an estimate. */
     private static final Duration MEASURED = Duration.ofSeconds(10);
 
     private RedundancyRules() {}

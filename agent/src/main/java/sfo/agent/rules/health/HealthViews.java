@@ -15,9 +15,9 @@ public final class HealthViews {
     private HealthViews() {}
 
     /**
-     * The faults of the appliance that owns the claim. It reports those of the kind OTHER under their own codes.
+     * The faults of the claim's owner. Faults of the kind OTHER have their own reason codes on the owner itself.
      *
-     * @param here whether that is the appliance that shows them
+     * @param here whether this appliance is the owner
      */
     public static List<Reason> ofOwner(String owner, Health health, boolean here) {
         String where = here ? "" : "on " + owner + ", ";

@@ -25,7 +25,7 @@ public final class Ladder {
     public enum Rung {
         WAIT,
         REPAIR,
-        /** Only if the standby is healthier. Otherwise the same as {@link #STOP}. */
+        /** Hand over if the standby is healthier, and otherwise act as for {@link #STOP}. */
         HAND_OVER,
         STOP
     }

@@ -136,7 +136,7 @@ final class SmbShareImport {
             return;
         }
         if (!SmbOptions.takesEffect(key, options)) {
-            // Samba ignored it too.
+            // The original Samba server ignored this setting too.
             return;
         }
         String value = key.equals(SmbOptions.REPOSITORY)

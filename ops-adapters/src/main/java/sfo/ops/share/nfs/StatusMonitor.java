@@ -52,7 +52,7 @@ final class StatusMonitor {
         return directory;
     }
 
-    /** To be asked after {@link #prepare}. */
+    /** Call this after {@link #prepare}. */
     static boolean hasClientsToNotify(Path state) throws HostException {
         return !RunFiles.list(state.resolve(DIRECTORY).resolve(PREVIOUS)).isEmpty();
     }
@@ -70,7 +70,7 @@ final class StatusMonitor {
             try (Stream<Path> records = Files.list(monitored)) {
                 for (Path record : records.toList()) {
                     if (record.toString().endsWith(".new")) {
-                        Files.delete(record); // Incomplete, so no lock was granted.
+                        Files.delete(record); // An incomplete record means that no lock was granted.
                     } else {
                         Files.move(record, previous.resolve(record.getFileName()), StandardCopyOption.ATOMIC_MOVE);
                     }

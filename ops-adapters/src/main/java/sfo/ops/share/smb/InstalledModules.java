@@ -20,7 +20,7 @@ public final class InstalledModules {
 
     private InstalledModules() {}
 
-    /** Samba 4.22 added them. An earlier version would log the unknown parameter for every client. */
+    /** Samba 4.22 added directory leases. An earlier version would log the unknown parameter for every client. */
     static boolean hasDirectoryLeases() {
         return DIRECTORY_LEASES;
     }

@@ -57,7 +57,7 @@ public final class DiskErrors {
     private final Path file;
     private final Probe<Boolean> test = new Probe<>(false);
     private Optional<Stored> known = Optional.empty();
-    /** Whether the file has what is known. */
+    /** Whether the file matches the state in memory. */
     private boolean saved = true;
 
     private long testAt = System.nanoTime();
@@ -141,7 +141,7 @@ public final class DiskErrors {
         }
     }
 
-    /** For a volume that is destroyed. */
+    /** Clears the errors of a volume that is being destroyed. */
     public synchronized void forget() {
         store(new Stored("", Set.of(), ""));
     }

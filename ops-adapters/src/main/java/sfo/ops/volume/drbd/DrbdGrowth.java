@@ -59,7 +59,7 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
             return;
         }
         if (volume.managedDrbd().isPresent()) {
-            replica.confirm(); // It must not attach its disk with the former size again.
+            replica.confirm(); // The resource must not attach its disk with the former size again.
             DrbdVolume side = mirror.side(group, volume.name());
             synchronized (side) {
                 side.publish(volume);

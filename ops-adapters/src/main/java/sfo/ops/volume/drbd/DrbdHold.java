@@ -135,7 +135,7 @@ final class DrbdHold {
         set(volume, false, call);
     }
 
-    /** For a primary that nothing has open, so that no write is waiting. */
+    /** Thaws a primary that nothing has open, so that no write is waiting. */
     void thawUnused(Volume volume, DrbdStatus now, Call call) throws HostException {
         if (DeviceUsers.of(DrbdMirror.managedDevice(volume)).isPresent()) {
             throw new HostException("volume " + volume.name() + " is in use, and its writes wait for the replica vote");

@@ -92,7 +92,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
     /** Does nothing on a host without device-mapper snapshots. DRBD must not have the disk open. */
     void create(Call call) throws HostException {
         if (device().isEmpty() && lacks().isEmpty()) {
-            exec.run(call, "modprobe", "dm-snapshot"); // dmsetup reports what is missing
+            exec.run(call, "modprobe", "dm-snapshot"); // dmsetup reports a missing module.
             dm(call, "create", name, "--table", table(sectors(disk), false));
         }
     }
@@ -257,7 +257,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         exec.need(Call.within(Duration.ofSeconds(10)), "losetup", "--detach", loop);
     }
 
-    /** It has room for every chunk, and for their index. */
+    /** Creates a store with room for every chunk and for their index. */
     private static void createStore(Path store, long bytes) throws HostException {
         try {
             Files.createDirectories(store.resolveSibling(""));

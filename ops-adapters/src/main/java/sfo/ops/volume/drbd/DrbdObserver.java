@@ -92,7 +92,7 @@ record DrbdObserver(DrbdVolume side) {
         } else if (now.isDetached() && record.role() == Role.SECONDARY && record.sync() == Sync.REPLICATING) {
             side.file.save(record.in(Sync.OUTDATED, RecordStamps.now()));
         } else if (now.isInconsistent() && !now.isPrimary()) {
-            side.detached.clear(); // DRBD knows now.
+            side.detached.clear(); // DRBD's own metadata now records it.
         }
     }
 

@@ -59,7 +59,7 @@ final class DrbdVolume {
 
     /** Whether this agent is waiting for an online verify. */
     boolean verifying;
-    /** Whether the link was lost meanwhile. */
+    /** Whether the link was lost during the online verify. */
     boolean interrupted;
     /** Whether the connection may still have the algorithm of a verification. */
     boolean mayHaveVerified = true;

@@ -135,7 +135,7 @@ public final class BtrfsVolume implements SnapshotVolume {
                 names.add(String.valueOf(Path.of(matcher.group(1)).getFileName()));
             }
         }
-        // btrfs lists its whole file system. That has to do where the SSH key may run nothing else.
+        // btrfs lists the whole file system. That list must suffice if the SSH key is not allowed to run ls.
         Exec.Output directory = exec.run(call, command(to, "ls", "-1", to.text() + "/"), "");
         if (directory.ok()) {
             names.retainAll(directory.out().lines().toList());

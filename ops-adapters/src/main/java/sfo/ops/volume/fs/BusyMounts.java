@@ -113,7 +113,7 @@ public final class BusyMounts {
             detached |= succeeds(exec, call, "losetup", "--detach", loop.toString());
         }
         for (MountTree.Entry mount : holders.mounts()) {
-            // It may have gone with an earlier one. Its path would then name another mount.
+            // Detaching an earlier mount may have removed this one, and its path would then name a different mount.
             if (OpenFiles.read(mount.process().resolve("mountinfo"))
                     .lines()
                     .anyMatch(line -> line.startsWith(mount.id() + " "))) {

@@ -62,7 +62,7 @@ record LogReplay(Exec exec, Volume volume, String disk, Path point) {
                         .filter(line -> line.startsWith("Filesystem features:"))
                         .allMatch(features -> features.contains("needs_recovery"));
             case XFS -> true;
-            case BTRFS, ZFS -> false; // They are never repaired, so their logs are not at risk.
+            case BTRFS, ZFS -> false; // These types are never repaired, so their logs are not at risk.
         };
     }
 }

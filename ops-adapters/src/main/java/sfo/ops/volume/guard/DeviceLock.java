@@ -17,7 +17,7 @@ import sfo.ops.exec.Exec;
  * and {@code wipefs} then find it busy. Ordinary reads and writes, such as a storage daemon's, still work.
  */
 public final class DeviceLock {
-    /** Closing a disk that hangs never ends. */
+    /** The time limit for closing the device, which blocks forever if the disk hangs. */
     private static final Duration CLOSE = Duration.ofSeconds(2);
 
     private final GuardProcess process;

@@ -33,7 +33,7 @@ final class GuardProgram {
 
     private GuardProgram() {}
 
-    /** Valid while this process runs. */
+    /** The program's path, which is valid while this process runs. */
     static synchronized String path() throws HostException {
         if (path == null) {
             path = unpack();

@@ -152,7 +152,7 @@ final class BackingProtection {
     private void hold(Backing backing, Call call) throws HostException {
         busy = false;
         if (backing.isDevice() && !device.holds(backing.path())) {
-            device.release(call); // It may hold the same disk through another node.
+            device.release(call); // The lock may already hold the same disk through another device node.
             busy = backing.isUsed();
             if (!busy) {
                 attempt(() -> device.acquire(backing.path(), call));

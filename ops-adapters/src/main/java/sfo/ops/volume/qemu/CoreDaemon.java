@@ -274,7 +274,7 @@ final class CoreDaemon {
             try {
                 drop(link, call);
             } catch (Qmp.Refused inUse) {
-                // QEMU keeps the one below the mirror.
+                // QEMU refuses to drop the node that the mirror is using.
             }
         }
     }

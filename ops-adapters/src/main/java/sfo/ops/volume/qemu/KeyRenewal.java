@@ -78,7 +78,7 @@ final class KeyRenewal {
      * A primary can change its connection only while the link is up. A replica can change its certificate only by
      * closing its server, so it waits until the link is down anyway.
      *
-     * @return false if this is not the moment
+     * @return false if the renewal must wait
      */
     private boolean renew(QemuVolume side, MirrorRecord record, Call call) throws HostException {
         if (record.role() == Role.PRIMARY) {

@@ -176,7 +176,7 @@ final class Primary {
             return;
         }
         if (side.vote.isLost()) {
-            release(side, record.session(), true, call); // While clients are left, callers await the release first.
+            release(side, record.session(), true, call); // With clients left, callers await the release first.
             return;
         }
         if (record.sync() == Sync.BLOCKED) {

@@ -106,7 +106,10 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         promote(resource, resource.lossAccepted() && restoreOlder(resource, call) ? Call.of(call.tag(), limit) : call);
     }
 
-    /** Returns whether it tried. That takes as long as the interrupted resync had been writing. */
+    /**
+     * Restores the older copy, and returns whether it tried to. A restore takes as long as the interrupted resync had
+     * been writing.
+     */
     private boolean restoreOlder(PrimaryVolume resource, Call call) throws HostException {
         QemuVolume side = mirror.side(resource.group(), resource.volume().name());
         boolean inconsistent = side.needRecord().sync() == Sync.INCONSISTENT;

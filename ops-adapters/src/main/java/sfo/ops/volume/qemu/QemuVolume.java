@@ -278,7 +278,7 @@ final class QemuVolume {
         }
     }
 
-    /** The disk of a volume that was cut off, until it has answered again. For any thread. */
+    /** The disk of a volume that was cut off, until it has answered again. May be called on any thread. */
     Optional<DiskProbe> failedDisk() {
         return failedDisk;
     }

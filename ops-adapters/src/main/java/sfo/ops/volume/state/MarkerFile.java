@@ -13,7 +13,7 @@ import sfo.ops.exec.Durable;
  * @param meaning a sentence for whoever finds the file
  */
 public record MarkerFile(Path file, String meaning) {
-    /** Also true if that cannot be determined. */
+    /** Whether the marker exists. Also true if that cannot be determined. */
     public boolean isSet() {
         return !Files.notExists(file);
     }

@@ -129,7 +129,10 @@ public final class LocalMoves implements MoveOperations {
                                         found))));
     }
 
-    /** What only the members' surveys can tell. The actor refuses everything else, such as a member that is down. */
+    /**
+     * The obstacles that only the members' surveys reveal. The actor checks everything else, such as a member that is
+     * down.
+     */
     private CompletionStage<List<Reason>> obstacles(Planned request, GroupViews.Known known) {
         GroupDefinition group = known.state().definition().orElseThrow();
         String active = known.state().claim().appliance();

@@ -28,7 +28,7 @@ import sfo.protocol.peer.MirrorMessage.ReplicaCreated;
 /** Asks the members whether they can run a managed DRBD resource, and plans it. */
 final class DrbdPlanning {
     static final String UNENCRYPTED = "DRBD's link is authenticated but not encrypted";
-    /** Valid for every file system. It stands in until the devices have been measured. */
+    /** A placeholder size, valid for every file system, until the devices have been measured. */
     private static final long DRAFT_BYTES = 64 << 20;
 
     private final AgentContext agent;

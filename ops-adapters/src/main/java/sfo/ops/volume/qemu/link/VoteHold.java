@@ -50,7 +50,7 @@ public final class VoteHold {
         }
     }
 
-    /** Also true if that cannot be determined. */
+    /** Whether the link holds writes. Also true if that cannot be determined. */
     public boolean isHeld() {
         return !Files.notExists(promise);
     }
