@@ -88,10 +88,18 @@ public final class NamespaceLab implements WebLab {
     }
 
     private static NamespaceLab make(boolean keep, List<String> all) throws IOException {
+        return make(keep, all, Keys::make);
+    }
+    /** Writes the keys and certificates of some appliances to a directory. */
+    public interface KeySource {
+        void write(Path directory, List<String> appliances) throws IOException;
+    }
+    /** @param all the appliances, of which {@code w} only votes */
+    public static NamespaceLab make(boolean keep, List<String> all, KeySource keys) throws IOException {
         LabDirectory folder = LabDirectory.make(keep);
         try {
             NamespaceLab lab = new NamespaceLab(folder, all);
-            Keys.make(folder.resolve("keys"), all);
+            keys.write(folder.resolve("keys"), all);
             for (String appliance : all) {
                 Map<String, AgentFiles.At> peers = new TreeMap<>();
                 all.stream().filter(peer -> !peer.equals(appliance)).forEach(peer -> peers.put(peer, lab.at(peer)));

@@ -11,6 +11,7 @@ import sfo.agent.demo.Machine;
 import sfo.agent.lab.NamespaceLab;
 import sfo.agent.lab.Programs;
 import sfo.agent.lab.Workload;
+import sfo.it.harness.CachedKeys;
 import sfo.protocol.model.IscsiTarget;
 
 /** Real servers on the demo's switch, with each appliance in namespaces. The machine back end replaces the members. */
@@ -23,7 +24,7 @@ public class NamespaceCluster extends Cluster {
     public NamespaceCluster(ClusterSpec spec) throws Exception {
         super(spec);
         assumePossible();
-        lab = NamespaceLab.of(spec.names());
+        lab = NamespaceLab.make(false, spec.names(), CachedKeys::write);
         lab.closeAtExit();
         programs = Programs.in(lab.folder());
         network = new Switch(lab);

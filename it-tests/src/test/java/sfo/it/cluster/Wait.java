@@ -22,7 +22,8 @@ public final class Wait {
     }
 
     public static <T> T until(String description, Duration limit, Callable<T> probe, Predicate<T> wanted) {
-        long deadline = System.nanoTime() + limit.toNanos();
+        long began = System.nanoTime();
+        long deadline = began + limit.toNanos();
         while (true) {
             long asked = System.nanoTime();
             T value = Unchecked.get(probe);
@@ -34,9 +35,10 @@ public final class Wait {
                         "not within " + limit.toSeconds() + " s: " + description + "; last seen: " + value,
                         new TimeoutException());
             }
-            // Slow probes are repeated less often, or a slow machine would do nothing but answer them.
+            // Slow probes and long waits poll less often, or a slow machine would do nothing but answer.
             long took = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - asked);
-            Unchecked.run(() -> Thread.sleep(Math.max(100, Math.min(3 * took, 1500))));
+            long factor = asked - began < TimeUnit.SECONDS.toNanos(2) ? 3 : 15;
+            Unchecked.run(() -> Thread.sleep(Math.max(100, Math.min(factor * took, 1000))));
         }
     }
 }
