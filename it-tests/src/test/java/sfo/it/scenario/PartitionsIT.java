@@ -154,6 +154,7 @@ class PartitionsIT extends Scenario {
     /** Before its agent starts, a loads the gate as sfo-gate.service does, takes the address, and shares the backing. */
     @Test
     void theHomeBootsWithTheAddressAndTheVolumeInItsOwnConfiguration() {
+        cluster.expectRollbacks(); // An earlier handover to a cannot be reverted while the backing is mounted.
         cluster.failOverTo(b);
         writer.awaitWrites(10);
         a.boot();
