@@ -24,8 +24,9 @@ public final class Capture implements AutoCloseable {
     }
 
     static Capture start(Sandbox network, String filter) throws IOException {
+        // Each frame takes a whole snapshot length in the buffer. With the defaults, only eight would fit.
         List<String> argv =
-                List.of("tcpdump", "-i", "any", "-n", "-e", "-l", "-tt", "--immediate-mode", "-Z", "root", filter);
+                List.of("tcpdump", "-iany", "-neltt", "--immediate-mode", "-s1600", "-B16384", "-Zroot", filter);
         Process process = new ProcessBuilder(network.inside(argv)).start();
         Capture capture = new Capture(process);
         capture.read(process.inputReader(StandardCharsets.UTF_8), false);

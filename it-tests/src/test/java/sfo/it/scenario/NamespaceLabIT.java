@@ -64,6 +64,13 @@ class NamespaceLabIT extends Scenario {
     }
 
     @Test
+    void aCaptureKeepsEveryFrameOfABurst() {
+        Capture capture = cluster.closeAtEnd(lan().capture("icmp"));
+        b.sh("ping -c100 -l100 -W5 " + a.address());
+        until("every reply is captured", () -> capture.from("a").size() == 100);
+    }
+
+    @Test
     void aDumpChangesOnlyWhenTheHostDoes() {
         // The kernel adds the routes to link-local addresses after duplicate address detection.
         until("no address is tentative", () -> b.sh("ip -6 addr show tentative").isEmpty());
