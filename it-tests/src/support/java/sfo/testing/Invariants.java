@@ -1,24 +1,38 @@
 package sfo.testing;
 
-import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import java.time.Duration;
 import java.util.concurrent.Callable;
 
-/** Watches conditions that must hold all the time. */
+/** Assertions over a period of time. They fail as assertions and never as timeouts, which CI would repeat. */
 public final class Invariants {
     private Invariants() {}
 
-    /**
-     * Fails at the first violation. Awaitility's {@code during} would start again and then report a timeout, which CI
-     * repeats.
-     */
+    /** Fails at the first violation. */
     public static void holdsFor(Duration time, String description, Callable<Boolean> invariant) {
-        await(description).during(time).atMost(time.plusMinutes(1)).until(() -> {
-            if (!invariant.call()) {
-                throw new AssertionError("violated: " + description);
+        if (becomesTrue(time, () -> !invariant.call())) {
+            throw new AssertionError("violated: " + description);
+        }
+    }
+
+    /** For a result that the product must reach by itself, where no other event tells when to check it. */
+    public static void holdsWithin(Duration limit, String description, Callable<Boolean> result) {
+        if (!becomesTrue(limit, result)) {
+            throw new AssertionError("still false after " + limit.toSeconds() + " s: " + description);
+        }
+    }
+
+    /** The last check begins after the time has passed. */
+    private static boolean becomesTrue(Duration time, Callable<Boolean> condition) {
+        long end = System.nanoTime() + time.toNanos();
+        while (true) {
+            boolean last = System.nanoTime() - end >= 0;
+            boolean met = assertDoesNotThrow(condition::call);
+            if (met || last) {
+                return met;
             }
-            return true;
-        });
+            assertDoesNotThrow(() -> Thread.sleep(100));
+        }
     }
 }

@@ -27,6 +27,7 @@ import sfo.config.load.Settings;
 import sfo.protocol.control.Views.BackupView;
 import sfo.protocol.model.BackupRef;
 import sfo.protocol.model.Inventory;
+import sfo.testing.Invariants;
 import sfo.testing.Ports;
 
 /** Tests I8 between two appliances: each backup is verified and stored by the peer. */
@@ -96,11 +97,10 @@ class BackupsTest {
         assertThat(found.inventory()).contains(inventory(2));
         assertThat(found.reasons()).isEmpty();
         assertThat(found.age().orElseThrow()).isBetween(Duration.ZERO, Duration.between(beforeChange, Instant.now()));
-        await().atMost(SOON)
-                .untilAsserted(() -> assertThat(list(a())).anySatisfy(v -> {
-                    assertThat(v.keptBy()).isEqualTo("b");
-                    assertThat(v.sequence()).isEqualTo(2);
-                }));
+        Invariants.holdsWithin(
+                SOON,
+                "a lists b's copy",
+                () -> list(a()).stream().anyMatch(v -> v.keptBy().equals("b") && v.sequence() == 2));
         assertThat(list(b())).extracting(BackupView::sequence).containsExactly(2L, 1L);
         assertThat(b().<List<String>>ask(r -> new Backups.Diff("a", 1, 2, r)))
                 .containsExactly("  files.version: \"v1\" -> \"v2\"");
@@ -170,10 +170,10 @@ class BackupsTest {
                 Samples.settings("c", dir.resolve("c"), pki.of("c"), portOfC, List.of(peer("a", portOfA)), RARELY),
                 portOfC,
                 Appliance.PACE));
-        await().atMost(SOON)
-                .untilAsserted(() -> assertThat(list(c.orElseThrow()))
-                        .extracting(v -> v.appliance() + " " + v.sequence())
-                        .containsExactly("a 2"));
+        await().atMost(SOON).until(() -> !list(c.orElseThrow()).isEmpty());
+        assertThat(list(c.orElseThrow()))
+                .extracting(v -> v.appliance() + " " + v.sequence())
+                .containsExactly("a 2");
         a().has(inventory(2));
         Backups.Sent both = a().ask(Backups.BackupNow::new);
         assertThat(both.outcomes())

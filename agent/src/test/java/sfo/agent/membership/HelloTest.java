@@ -14,8 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -29,6 +31,7 @@ import sfo.agent.tls.Tls;
 import sfo.config.load.Settings;
 import sfo.protocol.model.Claim;
 import sfo.protocol.peer.Hello;
+import sfo.testing.Invariants;
 import sfo.testing.Ports;
 
 @Timeout(60)
@@ -74,10 +77,7 @@ class HelloTest {
         try (HelloClient client = new HelloClient(Tls.context(TestKeys.of("a")))) {
             assertThatThrownBy(() -> client.ask(peer("b")).get(10, TimeUnit.SECONDS))
                     .hasCauseInstanceOf(HttpTimeoutException.class);
-            Awaitility.await()
-                    .ignoreExceptions()
-                    .untilAsserted(() -> assertThat(client.ask(peer("b")).get(10, TimeUnit.SECONDS))
-                            .isEqualTo(HELLO));
+            assertAnswersAgain(client, 10);
             assertThat(client.ask(peer("b")).get(10, TimeUnit.SECONDS))
                     .as("it is as slow as before")
                     .isEqualTo(HELLO);
@@ -118,11 +118,7 @@ class HelloTest {
                 socket.getOutputStream().write(new byte[] {22, 3, 1});
                 silent.add(socket);
             }
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(40))
-                    .ignoreExceptions()
-                    .untilAsserted(() -> assertThat(client.ask(peer("b")).get(5, TimeUnit.SECONDS))
-                            .isEqualTo(HELLO));
+            assertAnswersAgain(client, 40);
         } finally {
             for (Socket socket : silent) {
                 socket.close();
@@ -147,5 +143,17 @@ class HelloTest {
 
     private Settings.Peer peer(String name) {
         return new Settings.Peer(name, "127.0.0.1", 1, port, "127.0.0.1");
+    }
+
+    /** Requests may fail meanwhile, but the first answer must be right. */
+    private void assertAnswersAgain(HelloClient client, int seconds) {
+        Invariants.holdsWithin(Duration.ofSeconds(seconds), "b answers", () -> {
+            try {
+                assertThat(client.ask(peer("b")).get(10, TimeUnit.SECONDS)).isEqualTo(HELLO);
+                return true;
+            } catch (ExecutionException | TimeoutException unanswered) {
+                return false;
+            }
+        });
     }
 }

@@ -6,13 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.awaitility.Awaitility;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.agent.SmallDisk;
 import sfo.testing.HostTest;
+import sfo.testing.Invariants;
 
 class DataDirectoryTest {
+    private static final Duration SOON = Duration.ofSeconds(10);
+
     @TempDir
     Path folder = Path.of("set by JUnit");
 
@@ -42,10 +45,10 @@ class DataDirectoryTest {
                 assertThat(data).isNotNull();
                 assertThat(Files.size(reserve)).isEqualTo(4 << 20);
                 Files.write(filling, new byte[11 << 20]);
-                Awaitility.await().untilAsserted(() -> assertThat(reserve).doesNotExist());
+                Invariants.holdsWithin(SOON, "the reserve is freed", () -> Files.notExists(reserve));
                 Files.delete(filling);
-                Awaitility.await("a reserve again, now that there is room")
-                        .untilAsserted(() -> assertThat(reserve).hasSize(4 << 20));
+                Invariants.holdsWithin(
+                        SOON, "the reserve is back", () -> reserve.toFile().length() == 4 << 20);
             }
 
             Files.write(filling, new byte[11 << 20]);
@@ -63,15 +66,15 @@ class DataDirectoryTest {
             Path filling = small.resolve("filling");
             try (DataDirectory data = DataDirectory.open(small.resolve("data"))) {
                 Files.write(filling, new byte[11 << 20]);
-                Awaitility.await()
-                        .untilAsserted(
-                                () -> assertThat(small.resolve("data/reserve")).doesNotExist());
+                Invariants.holdsWithin(
+                        SOON, "the reserve is freed", () -> Files.notExists(small.resolve("data/reserve")));
                 assertThat(data.fault()).as("the reserve is for that").isEmpty();
                 assertThatThrownBy(() -> Files.write(small.resolve("more"), new byte[5 << 20]))
                         .hasMessageContaining("No space left");
-                Awaitility.await()
-                        .untilAsserted(() -> assertThat(data.fault().orElse(""))
-                                .startsWith("the disk of " + small.resolve("data") + " (sfo.data) is full"));
+                Invariants.holdsWithin(
+                        SOON, "a fault is reported", () -> data.fault().isPresent());
+                assertThat(data.fault().orElse(""))
+                        .startsWith("the disk of " + small.resolve("data") + " (sfo.data) is full");
             }
             assertThatThrownBy(() -> DataDirectory.open(small.resolve("data")))
                     .isInstanceOf(StartRefused.class)
@@ -82,9 +85,11 @@ class DataDirectoryTest {
                 Files.write(
                         small.resolve("more"),
                         new byte[(int) Files.getFileStore(small).getUsableSpace()]);
-                Awaitility.await().untilAsserted(() -> assertThat(data.fault()).isPresent());
+                Invariants.holdsWithin(
+                        SOON, "a fault is reported", () -> data.fault().isPresent());
                 Files.delete(small.resolve("more"));
-                Awaitility.await().untilAsserted(() -> assertThat(data.fault()).isEmpty());
+                Invariants.holdsWithin(
+                        SOON, "the fault has ended", () -> data.fault().isEmpty());
             }
         }
     }
