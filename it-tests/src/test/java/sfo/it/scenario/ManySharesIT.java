@@ -4,29 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
-import sfo.it.bench.ManyShares;
-import sfo.it.harness.Labs;
+import sfo.it.bench.ShareBenchmark;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
 /** A thousand shares and a hundred disks are taken over by as many processes as twenty and two. */
 @LongTest
-@Timeout(900)
 @HostTest
-@ResourceLock(DemoStories.PROCESSORS)
-class ManySharesIT {
+@ResourceLock("processors")
+class ManySharesIT extends Scenario {
     private static final Pattern STARTED = Pattern.compile("execve\\(\"([^\"]+)\"");
-    /** What looks again and again starts one more in a longer failover. */
+    /** Periodic probes start a few more in a longer failover. */
     private static final int MORE = 10;
     /**
      * A slow failover polls longer for the carrier and repeats its inspection of the network, so {@code ip} is counted
@@ -34,13 +33,8 @@ class ManySharesIT {
      */
     private static final int MORE_IP = 49;
 
-    @BeforeAll
-    static void inNamespaces() throws Exception {
-        Labs.assumePossible("strace", "tgtd");
-    }
-
     @Test
-    void aFailoverStartsNoMoreProcessesForMoreOfThem(@TempDir Path folder) throws Exception {
+    void moreSharesAndLunsNeedNoMoreProcesses(@TempDir Path folder) throws Exception {
         Map<String, Integer> few = started(20, 2, folder.resolve("few"));
         Map<String, Integer> many = started(1000, 100, folder.resolve("many"));
         System.out.println("processes started: for a few " + few + ", for many " + many);
@@ -50,29 +44,36 @@ class ManySharesIT {
         assertThat(sum(many, true)).as(counts).isLessThanOrEqualTo(sum(few, true) + MORE_IP);
     }
 
-    /** By program, how often b's agent, or what it started, started it during a failover. */
-    private static Map<String, Integer> started(int shares, int disks, Path log) throws Exception {
+    /** How often b's agent and its children started each program during a failover. */
+    private Map<String, Integer> started(int shares, int disks, Path log) throws Exception {
         Map<String, Integer> started = new TreeMap<>();
-        try (ManyShares lab = new ManyShares(shares, disks)) {
-            Process trace = new ProcessBuilder(
-                            "strace",
-                            "-f",
-                            "-qq",
-                            "-e",
-                            "trace=execve",
-                            "-e",
-                            "signal=none",
-                            "-p",
-                            String.valueOf(lab.agent()))
-                    .redirectError(log.toFile())
-                    .start();
-            lab.failover();
-            // told to end, it would stop one after the other, and wait for one that waits for a stopped one's disk
-            trace.destroyForcibly();
-            assertThat(trace.waitFor(20, TimeUnit.SECONDS)).isTrue();
-            assertThat(lab.seen()).isEqualTo(shares);
-            assertThat(lab.lost()).isEmpty();
-        }
+        serve(localServers().tools("strace", "tgtd").withoutVolume());
+        List<RunningClient> clients = ShareBenchmark.addShares(cluster, shares, disks);
+        Process trace = new ProcessBuilder(
+                        "strace",
+                        "-f",
+                        "-qq",
+                        "-e",
+                        "trace=execve",
+                        "-e",
+                        "signal=none",
+                        "-p",
+                        String.valueOf(b.local().pid()))
+                .redirectError(log.toFile())
+                .start();
+        a.cutPower();
+        b.sfo.must("failover demo");
+        clients.forEach(RunningClient::awaitWrite);
+        // On SIGTERM, strace stops each process in turn, and can wait for one whose disk a stopped one serves.
+        trace.destroyForcibly();
+        assertThat(trace.waitFor(20, TimeUnit.SECONDS)).isTrue();
+
+        assertThat(client().sh("smbclient -s /dev/null -N -g -L //" + ADDRESS).lines())
+                .filteredOn(line -> line.startsWith("Disk|s"))
+                .hasSize(shares / 2);
+        client().sh("for n in $(seq " + shares / 2 + "); do nfs-ls nfs://" + ADDRESS + "/old/s$n; done");
+        clients.forEach(RunningClient::assertNothingLost);
+
         Matcher each = STARTED.matcher(Files.readString(log));
         while (each.find()) {
             // A search along PATH also calls execve for each directory that lacks the program.

@@ -1,22 +1,20 @@
 package sfo.it.bench;
 
+import static sfo.it.bench.Benchmark.millis;
+
 import akka.persistence.serialization.MessageFormats.PersistentMessage;
 import akka.protobufv3.internal.ByteString;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import org.fusesource.leveldbjni.JniDBFactory;
@@ -24,53 +22,51 @@ import org.iq80.leveldb.DB;
 import org.iq80.leveldb.DBIterator;
 import org.iq80.leveldb.Options;
 import sfo.agent.journal.Journal;
-import sfo.agent.lab.Lab;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Wait;
 
 /** The start of an agent whose journal has 10,000 edits of a group with 1,000 shares, as the first release would store them. */
-final class LongJournal {
+final class JournalBenchmark {
     private static final int EDITS = 10_000;
     private static final Pattern ORDINAL = Pattern.compile("(?s)(.{0,80}\"ordinal\":)\\d+(.*)");
 
-    private LongJournal() {}
+    private JournalBenchmark() {}
 
-    static List<Figure> measure() throws IOException {
-        try (Pair pair = new Pair()) {
-            pair.command("cdp create demo/tank --size 64M");
-            Path conf = Files.writeString(
-                    pair.lab.folder().resolve("smb.conf"),
-                    IntStream.rangeClosed(1, 1000)
-                            .mapToObj(i -> "[s" + i + "]\npath = /old/s" + i + "\n")
-                            .collect(Collectors.joining()));
-            pair.command("share import demo " + conf + " --root /old=tank:data --create-directories -y");
-            pair.command("share set demo s1 --read-write");
-            List<Figure> figures = new ArrayList<>();
-            pair.lab.killAgent("a");
-            start(pair, "1 edit", figures);
-            repeatLastEdit(pair.data("a"));
-            start(pair, "10,000 edits, first start", figures);
-            start(pair, "10,000 edits, next start", figures);
-            return figures;
+    static void measure(Benchmark bench) throws IOException {
+        try (Cluster cluster = bench.spec().withoutVolume().serve()) {
+            Node a = cluster.home();
+            a.sfo.must("cdp create demo/tank --size 64M");
+            Path conf = ShareBenchmark.writeNumbered(cluster, "smb.conf", 1000, "[s#]\npath = /old/s#");
+            a.sfo.must("share import demo " + conf + " --root /old=tank:data --create-directories -y");
+            a.sfo.must("share set demo s1 --read-write");
+
+            a.killAgent();
+            start(bench, a, "1 edit");
+            repeatLastEdit(a.data());
+            start(bench, a, "10,000 edits, first start");
+            start(bench, a, "10,000 edits, next start");
+            bench.compare("10,000 edits, first start: start", "1 edit: start");
+            bench.compare("10,000 edits, next start: start", "1 edit: start");
         }
     }
 
-    private static void start(Pair pair, String label, List<Figure> figures) throws IOException {
-        double before =
-                Double.parseDouble(pair.shell("a", "du -sm " + pair.data("a").resolve("journal") + " | cut -f1")
-                        .strip());
-        double seconds = Pair.seconds(() -> {
-            pair.lab.startAgent("a");
-            pair.sfo.awaitDone("a", Pair.LIMIT, "checkpoint", "show", Lab.GROUP);
-        });
-        String peak = pair.shell("a", "awk '/VmHWM/ {print $2}' /proc/$(pidof java)/status");
-        pair.command("share set demo s2 --option comment=" + figures.size());
-        pair.lab.killAgent("a");
-        figures.add(new Figure(label + ": journal", "MiB", List.of(before), 0));
-        figures.add(new Figure(
-                label + ": start",
-                "s",
-                List.of(seconds),
-                figures.size() < 3 ? 0 : figures.get(1).median()));
-        figures.add(new Figure(label + ": peak memory", "MiB", List.of(Double.parseDouble(peak.strip()) / 1024), 0));
+    private static void start(Benchmark bench, Node a, String label) {
+        double before = Double.parseDouble(
+                a.sh("du -sm " + a.data().resolve("journal") + " | cut -f1").strip());
+        double seconds = millis(() -> {
+                    a.start();
+                    Wait.until(
+                            "the group is recovered",
+                            () -> a.sfo.run("checkpoint show demo").exit() == 0);
+                })
+                / 1000;
+        String peak = a.sh("awk '/VmHWM/ {print $2}' /proc/$(pidof java)/status");
+        a.sfo.must("share set demo s2 --option comment=" + bench.figures().size());
+        a.killAgent();
+        bench.add(label + ": journal", "MiB", before, 0);
+        bench.add(label + ": start", "s", seconds, 0);
+        bench.add(label + ": peak memory", "MiB", Double.parseDouble(peak.strip()) / 1024, 0);
     }
 
     private static void repeatLastEdit(Path data) throws IOException {

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import sfo.agent.lab.Lab;
+import sfo.it.cluster.Node;
 
 /**
  * What processes of one name hold, as the kernel counts it.
@@ -21,19 +21,13 @@ public record Usage(int processes, int descriptors, int threads, double resident
 
     private static final Path PROC = Path.of("/proc");
 
-    /** Of one process. @throws IOException if there is none */
-    public static Usage of(long pid) throws IOException {
-        return of(PROC.resolve(String.valueOf(pid))).orElseThrow(() -> new IOException("no process " + pid));
-    }
-
-    /** Of the agent of an appliance alone, under the name {@code agent}. */
-    public static Map<String, Usage> ofAgent(Lab lab, String appliance) throws IOException {
-        return Map.of("agent", of(agent(lab, appliance)).orElseThrow());
+    public static Usage of(long pid) {
+        return of(PROC.resolve(String.valueOf(pid))).orElseThrow(() -> new IllegalStateException("no process " + pid));
     }
 
     /** Of all processes of an appliance in namespaces, by name. The agent's is {@code java}. */
-    public static Map<String, Usage> ofAppliance(Lab lab, String appliance) throws IOException {
-        Path own = Files.readSymbolicLink(agent(lab, appliance).resolve("ns/pid"));
+    public static Map<String, Usage> ofAppliance(Node node) throws IOException {
+        Path own = Files.readSymbolicLink(PROC.resolve(node.local().pid() + "/ns/pid"));
         Map<String, Usage> all = new TreeMap<>();
         try (Stream<Path> processes = Files.list(PROC)) {
             for (Path process : processes.filter(Usage::isProcess).toList()) {
@@ -57,29 +51,6 @@ public record Usage(int processes, int descriptors, int threads, double resident
                     : Optional.empty();
         } catch (IOException gone) {
             return Optional.empty();
-        }
-    }
-
-    /** The folder in {@code /proc} of its agent. */
-    static Path agent(Lab lab, String appliance) throws IOException {
-        String settings = lab.log(appliance).resolveSibling("sfo.conf").toString();
-        try (Stream<Path> processes = Files.list(PROC)) {
-            return processes
-                    .filter(Usage::isProcess)
-                    .filter(process -> {
-                        String words = words(process);
-                        return words.contains(settings) && !words.startsWith("nsenter");
-                    })
-                    .findFirst()
-                    .orElseThrow(() -> new IOException("no agent of " + appliance + " in " + lab.folder()));
-        }
-    }
-
-    private static String words(Path process) {
-        try {
-            return Files.readString(process.resolve("cmdline"));
-        } catch (IOException gone) {
-            return "";
         }
     }
 

@@ -7,17 +7,18 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import sfo.agent.lab.EmbeddedLab;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.NamespaceLab;
 import sfo.it.bench.Usage;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.ClusterSpec;
+import sfo.it.cluster.Need;
 import sfo.protocol.json.Json;
 
-/** Many failovers and undos in a row: the last is as good as the first, and nothing is left of those between. */
+/** Repeats failovers and undos, to find leaks and slowdowns. */
 @Command(
         name = "soak",
         description = "Fails a group over and back again, many times, while a client writes; then compares what its"
@@ -26,11 +27,11 @@ import sfo.protocol.json.Json;
         exitCodeList = {
             "0:no write lost, nothing leaked, the last rounds as fast as the first",
             "1:otherwise, or a round failed",
-            "2:wrong words"
+            "2:invalid arguments"
         })
 public final class Soak implements Callable<Integer> {
     private static final int LEAST_ROUNDS = 4;
-    /** A busy machine is no slow product: medians of the same work differ by less. */
+    /** Medians of the same work differ by less than this, even on a busy machine. */
     private static final double SLOWER = 1.5;
 
     private enum Mode {
@@ -63,8 +64,8 @@ public final class Soak implements Callable<Integer> {
 
     private Soak() {}
 
-    public static void main(String[] words) {
-        System.exit(new CommandLine(new Soak()).execute(words));
+    public static void main(String[] args) {
+        System.exit(new CommandLine(new Soak()).execute(args));
     }
 
     @Override
@@ -74,35 +75,37 @@ public final class Soak implements Callable<Integer> {
                     + " or more, since what is held after the third is compared with the last");
             return 2;
         }
-        try (Lab lab = mode == Mode.embedded ? EmbeddedLab.make(false) : NamespaceLab.make(false);
-                Rounds played = new Rounds(lab, line -> System.err.println(line))) {
-            lab.closeAtExit();
-            played.play(rounds);
-            return report(played) ? 0 : 1;
-        } catch (IOException e) {
+        ClusterSpec spec = ClusterSpec.needing(
+                mode == Mode.embedded ? Need.SIMULATED_HOSTS : Need.REAL_SERVERS, Need.LOCAL_AGENTS);
+        try (Cluster cluster = spec.volume("--size 256M").serve()) {
+            Rounds soak = new Rounds(cluster);
+            soak.run(rounds);
+            return report(soak) ? 0 : 1;
+        } catch (IOException | RuntimeException | AssertionError e) {
             System.err.println("soak: " + e.getMessage());
+            Stream.of(e.getSuppressed()).forEach(log -> System.err.println(log.getMessage()));
             return 1;
         }
     }
 
-    private boolean report(Rounds played) throws IOException {
+    private boolean report(Rounds soak) throws IOException {
         Report report = new Report(
                 mode,
                 rounds,
-                played.acknowledged(),
-                played.lost(),
-                played.leaks(),
-                played.failovers(),
-                played.undos(),
-                ratio(played.failovers()),
-                ratio(played.undos()),
-                played.before(),
-                played.after());
-        int share = share(rounds);
+                soak.acknowledged,
+                soak.lost,
+                soak.leaks,
+                soak.failovers,
+                soak.undos,
+                ratio(soak.failovers),
+                ratio(soak.undos),
+                soak.before,
+                soak.after);
+        int window = window(rounds);
         System.out.printf("%d rounds, %s%n", rounds, mode);
         System.out.printf("writes acknowledged / lost   %d / %d%n", report.acknowledged, report.lost.size());
-        line("failover", report.failover, report.failoverRatio, share);
-        line("undo", report.undo, report.undoRatio, share);
+        line("failover", report.failover, report.failoverRatio, window);
+        line("undo", report.undo, report.undoRatio, window);
         System.out.printf("%-28s %29s %29s%n", "", "after round " + Rounds.SETTLED, "at the end");
         report.before.forEach((name, was) -> {
             Usage is = report.after.getOrDefault(name, Usage.NONE);
@@ -126,25 +129,25 @@ public final class Soak implements Callable<Integer> {
                 usage.processes(), usage.descriptors(), usage.threads(), usage.residentMiB());
     }
 
-    private static void line(String what, List<Long> millis, double ratio, int share) {
+    private static void line(String what, List<Long> millis, double ratio, int window) {
         System.out.printf(
                 "%-28s %d ms, %d ms (medians of the first and the last %d), ratio %.2f%n",
                 what,
-                median(millis.subList(0, share)),
-                median(millis.subList(millis.size() - share, millis.size())),
-                share,
+                median(millis.subList(0, window)),
+                median(millis.subList(millis.size() - window, millis.size())),
+                window,
                 ratio);
     }
 
-    /** How many rounds are the first, and the last. */
-    private static int share(int rounds) {
+    /** The number of rounds at each end that are compared. */
+    private static int window(int rounds) {
         return Math.min(10, rounds / 2);
     }
 
     private static double ratio(List<Long> millis) {
-        int share = share(millis.size());
-        double first = median(millis.subList(0, share));
-        return Math.round(100 * median(millis.subList(millis.size() - share, millis.size())) / first) / 100.0;
+        int window = window(millis.size());
+        double first = median(millis.subList(0, window));
+        return Math.round(100 * median(millis.subList(millis.size() - window, millis.size())) / first) / 100.0;
     }
 
     private static long median(List<Long> millis) {

@@ -1,0 +1,204 @@
+package sfo.it.bench;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import sfo.it.cluster.ClusterSpec;
+import sfo.it.cluster.Need;
+import sfo.it.cluster.Shell;
+import sfo.protocol.json.Json;
+
+/** Measures the product as its users meet it: whole commands, real clients, an agent that idles. */
+@Command(
+        name = "bench",
+        description = "Runs the demo several times, then an idle pair; prints medians beside their limits.",
+        mixinStandardHelpOptions = true,
+        exitCodeList = {"0:all measured", "1:a run failed or lost a write", "2:invalid arguments"})
+public final class Bench implements Callable<Integer> {
+
+    private static final String SLOW_DISK_MODES =
+            "--shares, --disks, --durability, --tickle, --moves, --automatic, --load or --faults";
+
+    private enum Mode {
+        namespaces,
+        embedded
+    }
+
+    @Option(names = "--mode", description = "namespaces (default; needs root) or embedded")
+    private Mode mode = Mode.namespaces;
+
+    @Option(names = "--runs", description = "how often each thing is measured; 5 by default")
+    private int runs = 5;
+
+    @Option(names = "--json", paramLabel = "FILE", description = "the figures as JSON, with each run")
+    private @Nullable Path json;
+
+    @Option(
+            names = "--shares",
+            split = ",",
+            paramLabel = "N",
+            description =
+                    "instead, and always in namespaces: failovers of groups with so many shares, half of them NFS and half"
+                            + " SMB, and a tenth as many disks; beside keepalived at 1, and Pacemaker at 10 and 100, where those are installed")
+    private List<Integer> shares = List.of();
+
+    @Option(
+            names = "--disks",
+            description =
+                    "instead, and always in namespaces: the same work on the mirror and on a plain file, and SMB, NFS"
+                            + " and iSCSI transfers; needs fio")
+    private boolean disks;
+
+    @Option(
+            names = "--durability",
+            description =
+                    "instead, and always in namespaces: SMB and NFS transfers with strict and relaxed durability, and WRITE SAME")
+    private boolean durability;
+
+    @Option(
+            names = "--scale",
+            split = ",",
+            paramLabel = "SIZE=GIB",
+            description =
+                    "instead, once, in namespaces: creation, a reboot and the return after a power cut, for a volume of"
+                            + " SIZE with GIB gibibytes of data, such as 3G=2,2T=0; needs fio")
+    private Map<String, Integer> scale = new LinkedHashMap<>();
+
+    @Option(names = "--journal", description = "instead, once, in namespaces: the start of an agent after 10,000 edits")
+    private boolean journal;
+
+    @Option(
+            names = "--tickle",
+            description =
+                    "instead, and always in namespaces: how soon a client is back with its old connection reset, and without")
+    private boolean tickle;
+
+    @Option(
+            names = "--moves",
+            description = "instead, and always in namespaces: a client's pause in a move and in an undo")
+    private boolean moves;
+
+    @Option(
+            names = "--monitoring",
+            description = "instead, and always in namespaces: the memory that HTTP costs, and the delay of an alert")
+    private boolean monitoring;
+
+    @Option(
+            names = "--automatic",
+            description =
+                    "instead, and always in namespaces: power cut to first I/O with automatic failover, beside keepalived and Pacemaker with 100 resources; needs fence_dummy")
+    private boolean automatic;
+
+    @Option(
+            names = "--load",
+            paramLabel = "MINUTES",
+            description =
+                    "instead, once, in namespaces: counts false automatic failovers and lease expiries under full CPU and disk load")
+    private int load;
+
+    @Option(
+            names = "--faults",
+            description =
+                    "instead, and always in namespaces: a client's outage when a disk, daemon or link of the active appliance fails; needs nbdfuse")
+    private boolean faults;
+
+    @Option(
+            names = "--against",
+            paramLabel = "DIR",
+            description = "instead: the demo of this checkout and of the one built in DIR, in turns; see build-release")
+    private @Nullable Path against;
+
+    @Option(
+            names = "--slow-disks",
+            description =
+                    "put each appliance's journal and volumes on a disk that takes 8 ms for a flush, and count the flushes; for "
+                            + SLOW_DISK_MODES)
+    private boolean slowDisks;
+
+    private Bench() {}
+
+    public static void main(String[] args) {
+        System.exit(new CommandLine(new Bench()).execute(args));
+    }
+
+    @Override
+    public Integer call() {
+        if (runs < 1) {
+            System.err.println("bench: --runs " + runs + ": expected 1 or more");
+            return 2;
+        }
+        if (slowDisks && !supportsSlowDisks()) {
+            System.err.println("bench: --slow-disks: expected together with " + SLOW_DISK_MODES);
+            return 2;
+        }
+        try {
+            Shell.LOCAL.output("agent/bin/sfo-archive"); // An installed appliance has the class archive too.
+            Benchmark bench = new Benchmark(runs, slowDisks);
+            measure(bench);
+            report(bench.figures());
+            return 0;
+        } catch (IOException | RuntimeException | AssertionError e) {
+            System.err.println("bench: " + e.getMessage());
+            Stream.of(e.getSuppressed()).forEach(log -> System.err.println(log.getMessage()));
+            return 1;
+        }
+    }
+
+    private boolean supportsSlowDisks() {
+        return !journal
+                && scale.isEmpty()
+                && against == null
+                && !monitoring
+                && (disks || durability || automatic || faults || load > 0 || moves || tickle || !shares.isEmpty());
+    }
+
+    private void measure(Benchmark bench) throws IOException {
+        if (disks) {
+            DiskBenchmark.measure(bench);
+        } else if (durability) {
+            DurabilityBenchmark.measure(bench);
+        } else if (journal) {
+            JournalBenchmark.measure(bench);
+        } else if (!scale.isEmpty()) {
+            scale.forEach((size, gibibytes) -> ScaleBenchmark.measure(bench, size, gibibytes));
+        } else if (automatic) {
+            new AutomaticBenchmark(bench).powerCuts();
+        } else if (against != null) {
+            DemoBenchmark.compareWith(bench, mode.name(), against);
+        } else if (faults) {
+            new AutomaticBenchmark(bench).faults();
+        } else if (load > 0) {
+            new AutomaticBenchmark(bench).underLoad(Duration.ofMinutes(load));
+        } else if (monitoring) {
+            AgentBenchmark.monitoring(bench);
+        } else if (moves) {
+            ShareBenchmark.moves(bench);
+        } else if (tickle) {
+            ShareBenchmark.tickles(bench);
+        } else if (shares.isEmpty()) {
+            DemoBenchmark.measure(bench, mode.name());
+            AgentBenchmark.startAndIdle(
+                    bench, mode == Mode.embedded ? ClusterSpec.needing(Need.SIMULATED_HOSTS) : bench.spec());
+        }
+        shares.forEach(count -> ShareBenchmark.failovers(bench, count));
+    }
+
+    private void report(List<Figure> figures) throws IOException {
+        String title = journal || load > 0 || !scale.isEmpty() ? "one run" : "median of " + runs;
+        System.out.printf("%-52s %9s %-4s %8s %6s%n", title, "", "", disks ? "plain" : "limit", "ratio");
+        figures.forEach(figure -> System.out.println(figure.line()));
+        if (json != null) {
+            Files.writeString(json, Json.text(Map.of("mode", mode, "slow_disks", slowDisks, "figures", figures)));
+        }
+    }
+}
