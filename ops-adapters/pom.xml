@@ -11,6 +11,11 @@
   <artifactId>ops-adapters</artifactId>
   <name>Host adapters</name>
 
+  <properties>
+    <!-- Many of these tests wait for a daemon's timers. -->
+    <junit.lanes>6</junit.lanes>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>sfo</groupId>
@@ -66,27 +71,9 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <properties>
-            <!-- those that share a laboratory say so by a lock; "mounts" is who copies all mounts of this host, or must not meet others' -->
             <configurationParameters>${junit.classes.at.once}</configurationParameters>
           </properties>
         </configuration>
-        <executions>
-          <execution>
-            <id>default-test</id>
-            <configuration>
-              <excludedGroups>side-by-side</excludedGroups>
-            </configuration>
-          </execution>
-          <execution>
-            <id>side-by-side</id>
-            <goals>
-              <goal>test</goal>
-            </goals>
-            <configuration>
-              <groups>side-by-side</groups>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

@@ -2,8 +2,8 @@ package sfo.ops.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import sfo.ops.Sandbox;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
@@ -11,7 +11,7 @@ import sfo.protocol.plan.Resource;
  * The tests that every adapter must pass. A subclass provides the adapter and a resource that is not yet applied. Each
  * test restores the initial facts.
  */
-public abstract class AdapterContract<R extends Resource> {
+public abstract class AdapterContract<R extends Resource> extends Sandbox {
     protected abstract Adapter<R> adapter();
 
     protected abstract R resource();
@@ -21,10 +21,6 @@ public abstract class AdapterContract<R extends Resource> {
 
     /** Removes part of the applied resource without using the adapter. */
     protected abstract void takeAway() throws Exception;
-
-    protected Call call() {
-        return Call.within(Duration.ofSeconds(30));
-    }
 
     protected final Facts inspect() throws HostException {
         return adapter().inspect(resource(), call());
@@ -36,7 +32,7 @@ public abstract class AdapterContract<R extends Resource> {
     }
 
     protected final boolean holds() throws HostException {
-        return adapter().holds(resource(), inspect());
+        return holds(adapter(), resource());
     }
 
     protected final void revert(Facts before) throws HostException {

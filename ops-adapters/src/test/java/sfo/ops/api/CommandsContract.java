@@ -33,7 +33,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
     @Test
     void revertsAfterAnyCommandOfAnApplyIsMissing() throws Exception {
         Facts before = inspect();
-        for (int good = 0; fails(good, MISSING, this::applied, this::holds, call()); good++) {
+        for (int good = 0; fails(good, MISSING, this::applied, this::holds, faultyCall()); good++) {
             revert(before);
         }
         revert(before);
@@ -46,7 +46,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
         halfApply();
         Act reverted = call -> adapter().revert(resource(), before, call);
         int good = 0;
-        while (fails(good, MISSING, reverted, () -> inspect().equals(before), call())) {
+        while (fails(good, MISSING, reverted, () -> inspect().equals(before), faultyCall())) {
             good++;
         }
         revert(before);
@@ -57,7 +57,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
     void applyEventuallyCompletesAfterCommandsPrintGarbage() throws Exception {
         Facts before = inspect();
         int good = 0;
-        while (fails(good, GARBAGE, this::applied, this::holds, call())) {
+        while (fails(good, GARBAGE, this::applied, this::holds, faultyCall())) {
             good++;
         }
         revert(before);
@@ -71,9 +71,14 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
         Act reverted = call -> adapter().revert(resource(), before, call);
         Callable<Boolean> isAsBefore = () -> inspect().equals(before);
         fails(0, HUNG, reverted, isAsBefore, briefly());
-        fails(0, MISSING, reverted, isAsBefore, call());
-        fails(0, GARBAGE, reverted, isAsBefore, call());
+        fails(0, MISSING, reverted, isAsBefore, faultyCall());
+        fails(0, GARBAGE, reverted, isAsBefore, faultyCall());
         revert(before);
+    }
+
+    /** An adapter that repeats a failed command does so until this call ends. */
+    protected Call faultyCall() {
+        return call(30);
     }
 
     private static Call briefly() {

@@ -3,8 +3,8 @@ package sfo.ops.autoservice;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static sfo.ops.Sandbox.call;
 import static sfo.ops.autoservice.Services.GROUP;
-import static sfo.ops.autoservice.Services.call;
 
 import java.io.IOException;
 import java.nio.file.Files;

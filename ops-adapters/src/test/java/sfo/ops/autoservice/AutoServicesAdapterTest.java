@@ -2,53 +2,40 @@ package sfo.ops.autoservice;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 import static sfo.ops.autoservice.Services.GROUP;
 import static sfo.ops.autoservice.Services.letting;
 
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.AdapterContract;
+import sfo.ops.api.HostException;
 import sfo.ops.api.TakenAway;
-import sfo.ops.exec.Exec;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.model.ServiceRun;
+import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AutoServices;
 
 /** Whoever may run runs, and nothing of it is left when the group is taken away. */
-@Timeout(60)
 class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     private static final AutoService SCRUB = Services.of(Kind.SCRUB);
     private static final AutoService SNAP = Services.of(Kind.SNAP);
     private static final ServiceHistory HISTORY = ServiceHistory.NONE.and(
-            new ServiceRun("a", java.time.Instant.EPOCH, Optional.empty(), ServiceRun.Outcome.RUNNING, "first"));
+            new ServiceRun("a", Instant.EPOCH, Optional.empty(), ServiceRun.Outcome.RUNNING, "first"));
 
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path dir;
-
-    private Folder folder = new Folder(Path.of("/nonexistent"), new Exec());
-
-    @BeforeEach
-    void volume() throws Exception {
-        folder = new Folder(Files.createDirectories(dir.resolve("tank")), new Exec());
-    }
+    private final Folder folder = new Folder(dir, EXEC);
 
     /** As another agent on the same host would be. */
     private VolumeServices services() {
-        return new VolumeServices(dir.resolve("run"), new Exec(), folder);
+        return new VolumeServices(dir.resolve("run"), EXEC, folder);
     }
 
     @Override
@@ -91,7 +78,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
         Services.let(host.adapter(), SCRUB);
         assertThat(host.history(GROUP, SCRUB, call())).isEqualTo(ServiceHistory.NONE);
         host.keep(GROUP, SCRUB, HISTORY, call());
-        VolumeServices survivor = new VolumeServices(dir.resolve("run-of-b"), new Exec(), folder);
+        VolumeServices survivor = new VolumeServices(dir.resolve("run-of-b"), EXEC, folder);
         Services.let(survivor.adapter(), SCRUB);
         assertThat(survivor.history(GROUP, SCRUB, call())).isEqualTo(HISTORY);
     }
@@ -122,7 +109,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     void aRevertThatWasCutOffEndsItAllTheSame() throws Exception {
         CompletableFuture<String> run = begin(services());
         Files.delete(dir.resolve("run/" + GROUP + ".json"));
-        services().adapter().revert(letting(SCRUB), sfo.protocol.plan.Facts.NOTHING, call());
+        services().adapter().revert(letting(SCRUB), Facts.NOTHING, call());
         assertThatThrownBy(() -> run.get(20, TimeUnit.SECONDS)).hasCauseInstanceOf(TakenAway.class);
     }
 
@@ -140,7 +127,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     @Test
     void anotherHostsRunsOnTheSameMachineAreItsOwn() throws Exception {
         CompletableFuture<String> run = begin(services());
-        VolumeServices other = new VolumeServices(dir.resolve("run-of-b"), new Exec(), folder);
+        VolumeServices other = new VolumeServices(dir.resolve("run-of-b"), EXEC, folder);
         Services.let(other.adapter(), SCRUB);
         Services.takeAway(other.adapter());
         assertThat(run).isNotDone();
@@ -154,12 +141,11 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
         CompletableFuture<String> run = CompletableFuture.supplyAsync(() -> {
             try {
                 return host.scrub(GROUP, SCRUB, call());
-            } catch (sfo.ops.api.HostException e) {
-                throw new java.util.concurrent.CompletionException(e);
+            } catch (HostException e) {
+                throw new CompletionException(e);
             }
         });
-        await().atMost(Duration.ofSeconds(20))
-                .until(() -> Files.exists(folder.root().resolve("began")));
+        until(() -> Files.exists(folder.root().resolve("began")));
         return run;
     }
 }

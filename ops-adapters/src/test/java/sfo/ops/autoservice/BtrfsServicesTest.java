@@ -4,73 +4,36 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static sfo.ops.autoservice.Services.GROUP;
-import static sfo.ops.autoservice.Services.call;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
-import sfo.ops.exec.Exec;
 import sfo.ops.volume.fs.MountedVolumes;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;
 import sfo.testing.HostTest;
-import sfo.testing.KernelSupport;
 
 /** A real btrfs, on a loop device. */
-@Timeout(120)
-@ResourceLock("mounts")
 @HostTest
-class BtrfsServicesTest {
+class BtrfsServicesTest extends Sandbox {
     private static final String RECORD = "a record that is told from all others ";
-
-    private final Exec exec = new Exec();
-
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path dir;
-
-    private Path image = Path.of("/nonexistent");
-    private Path mount = Path.of("/nonexistent");
-    private VolumeServices host = new VolumeServices(mount, exec, new Folder(mount, exec));
+    private final Path mount = dir.resolve("tank");
+    private final VolumeServices host = new VolumeServices(
+            dir.resolve("run"), EXEC, new MountedVolumes(EXEC, (g, v) -> mount, (g, v) -> Optional.empty()));
 
     @BeforeEach
-    void volume() throws Exception {
-        assumeTrue("root".equals(System.getProperty("user.name")), "needs root to mount");
-        assumeTrue(Exec.find("mkfs.btrfs").isPresent(), "needs btrfs-progs");
-        KernelSupport.assume(Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "btrfs");
-        image = dir.resolve("image");
-        mount = Files.createDirectories(dir.resolve(GROUP).resolve("tank"));
-        try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
-            file.setLength(128L << 20);
-        }
-        exec.need(call(), "mkfs.btrfs", "-q", image.toString());
-        exec.need(call(), "mount", "-o", "loop", image.toString(), mount.toString());
-        host = new VolumeServices(
-                dir.resolve("run"),
-                exec,
-                new MountedVolumes(
-                        exec, (group, volume) -> dir.resolve(group).resolve(volume), (g, v) -> Optional.empty()));
-    }
-
-    @AfterEach
-    void away() throws HostException {
-        if (Files.exists(image)) {
-            exec.run(call(), "umount", mount.toString());
-        }
+    void mountVolume() throws Exception {
+        requireBtrfs();
+        mountNew("tank", "btrfs", 128);
     }
 
     @Test
@@ -90,9 +53,9 @@ class BtrfsServicesTest {
         host.removeSnapshot(GROUP, snap, "snap-1", call());
         assertThat(host.snapshots(GROUP, snap, call())).containsExactly("snap-2");
         Services.takeAway(host.adapter());
-        exec.need(call(), "umount", mount.toString());
+        run("umount", mount);
         assertThatThrownBy(
-                        () -> new MountedVolumes(exec, (g, v) -> mount, (g, v) -> Optional.empty()).root(GROUP, "tank"))
+                        () -> new MountedVolumes(EXEC, (g, v) -> mount, (g, v) -> Optional.empty()).root(GROUP, "tank"))
                 .hasMessageContaining("is not mounted");
     }
 
@@ -100,9 +63,9 @@ class BtrfsServicesTest {
     void aScrubReadsAllAndFindsDamage() throws Exception {
         AutoService scrub = Services.let(host.adapter(), Services.of(Kind.SCRUB));
         Files.writeString(mount.resolve("f"), RECORD.repeat(2000));
-        exec.need(call(), "btrfs", "filesystem", "sync", mount.toString());
+        run("btrfs", "filesystem", "sync", mount);
         assertThat(host.scrub(GROUP, scrub, call())).endsWith("bytes read, no errors");
-        damage();
+        corrupt(dir.resolve("tank.img"), RECORD + RECORD);
         assertThatThrownBy(() -> host.scrub(GROUP, scrub, call()))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("0 repaired");
@@ -110,68 +73,41 @@ class BtrfsServicesTest {
         Services.takeAway(host.adapter());
     }
 
-    /** In the file that the loop device reads. */
-    private void damage() throws IOException {
-        try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
-            byte[] all = new byte[(int) file.length()];
-            file.readFully(all);
-            int at = new String(all, StandardCharsets.ISO_8859_1).indexOf(RECORD + RECORD);
-            assertThat(at).as("where the record is").isPositive();
-            file.seek(at + 20L);
-            file.write("ANOTHER".getBytes(StandardCharsets.UTF_8));
-        }
-    }
-
     @Test
     void aStreamSendsWhatChangedSinceTheLastOneAndWhatIsHalfThereIsNotCounted() throws Exception {
-        Path other = dir.resolve("other");
-        Path there = dir.resolve("back");
-        try (RandomAccessFile file = new RandomAccessFile(other.toFile(), "rw")) {
-            file.setLength(128L << 20);
-        }
-        Files.createDirectories(there);
-        exec.need(call(), "mkfs.btrfs", "-q", other.toString());
-        exec.need(call(), "mount", "-o", "loop", other.toString(), there.toString());
-        try {
-            Path copies = Files.createDirectories(there.resolve("copies"));
-            AutoService sync = Services.let(
-                    host.adapter(), Services.of(Kind.SYNC, "", "btrfs://" + copies, false, Selection.NONE));
-            host.check(GROUP, sync, call());
-            assertThat(host.sent(GROUP, sync, call())).isEmpty();
-            Files.writeString(mount.resolve("f"), "one");
-            host.snapshot(GROUP, sync, "s1", call());
-            host.send(GROUP, sync, "s1", Optional.empty(), call());
-            Files.writeString(mount.resolve("f"), "two");
-            host.snapshot(GROUP, sync, "s2", call());
-            host.send(GROUP, sync, "s2", Optional.of("s1"), call());
-            assertThat(copies.resolve("s1/f")).hasContent("one");
-            assertThat(copies.resolve("s2/f")).hasContent("two");
-            // what a receive that was cut off leaves
-            exec.need(
-                    call(), "btrfs", "subvolume", "create", copies.resolve("s3").toString());
-            assertThat(host.sent(GROUP, sync, call())).containsExactlyInAnyOrder("s1", "s2");
-            host.removeSent(GROUP, sync, "s1", call());
-            assertThat(host.sent(GROUP, sync, call())).containsExactly("s2");
+        Path there = mountNew("back", "btrfs", 128);
+        Path copies = Files.createDirectories(there.resolve("copies"));
+        AutoService sync = startSync("btrfs://" + copies, false);
+        host.check(GROUP, sync, call());
+        assertThat(host.sent(GROUP, sync, call())).isEmpty();
+        Files.writeString(mount.resolve("f"), "one");
+        host.snapshot(GROUP, sync, "s1", call());
+        host.send(GROUP, sync, "s1", Optional.empty(), call());
+        Files.writeString(mount.resolve("f"), "two");
+        host.snapshot(GROUP, sync, "s2", call());
+        host.send(GROUP, sync, "s2", Optional.of("s1"), call());
+        assertThat(copies.resolve("s1/f")).hasContent("one");
+        assertThat(copies.resolve("s2/f")).hasContent("two");
+        // what a receive that was cut off leaves
+        run("btrfs", "subvolume", "create", copies.resolve("s3"));
+        assertThat(host.sent(GROUP, sync, call())).containsExactlyInAnyOrder("s1", "s2");
+        host.removeSent(GROUP, sync, "s1", call());
+        assertThat(host.sent(GROUP, sync, call())).containsExactly("s2");
 
-            String earlier = sync.snapshotAt(Instant.EPOCH);
-            host.snapshot(GROUP, sync, earlier, call());
-            host.send(GROUP, sync, earlier, Optional.empty(), call());
-            host.requireDestination(GROUP, sync, call());
-            host.removeSnapshot(GROUP, sync, earlier, call());
-            assertThatThrownBy(() -> host.requireDestination(GROUP, sync, call()))
-                    .hasMessageContaining("sfo auto adopt");
-            host.adoptDestination(GROUP, sync, false, call());
-            host.requireDestination(GROUP, sync, call());
-            assertThat(copies.resolve(earlier + ".earlier/f")).hasContent("two");
+        String earlier = sync.snapshotAt(Instant.EPOCH);
+        host.snapshot(GROUP, sync, earlier, call());
+        host.send(GROUP, sync, earlier, Optional.empty(), call());
+        host.requireDestination(GROUP, sync, call());
+        host.removeSnapshot(GROUP, sync, earlier, call());
+        assertThatThrownBy(() -> host.requireDestination(GROUP, sync, call())).hasMessageContaining("sfo auto adopt");
+        host.adoptDestination(GROUP, sync, false, call());
+        host.requireDestination(GROUP, sync, call());
+        assertThat(copies.resolve(earlier + ".earlier/f")).hasContent("two");
 
-            AutoService inside =
-                    Services.let(host.adapter(), Services.of(Kind.SYNC, "", "btrfs://" + mount, false, Selection.NONE));
-            assertThatThrownBy(() -> host.check(GROUP, inside, call())).hasMessageContaining("outside the volume");
-        } finally {
-            exec.need(call(), "umount", there.toString());
-        }
-        AutoService gone =
-                Services.let(host.adapter(), Services.of(Kind.SYNC, "", "btrfs://" + there, false, Selection.NONE));
+        AutoService inside = startSync("btrfs://" + mount, false);
+        assertThatThrownBy(() -> host.check(GROUP, inside, call())).hasMessageContaining("outside the volume");
+        run("umount", there);
+        AutoService gone = startSync("btrfs://" + there, false);
         assertThatThrownBy(() -> host.check(GROUP, gone, call())).isInstanceOf(HostException.class);
     }
 
@@ -179,8 +115,7 @@ class BtrfsServicesTest {
     void aSyncIsOfOneMomentAndLeavesNoSnapshotBehind() throws Exception {
         assumeTrue(VolumeServices.lacks().isEmpty(), "needs rsync");
         Path there = Files.createDirectories(dir.resolve("there"));
-        AutoService sync =
-                Services.let(host.adapter(), Services.of(Kind.SYNC, "", there.toString(), true, Selection.NONE));
+        AutoService sync = startSync(there.toString(), true);
         Files.createDirectories(mount.resolve("luns"));
         Files.createDirectories(mount.resolve(".sfo"));
         Files.writeString(mount.resolve("luns/vm-1"), "disk");
@@ -199,7 +134,7 @@ class BtrfsServicesTest {
         Files.createDirectory(mount.resolve("data"));
         List<String> files = new ArrayList<>();
         for (String child : List.of("data/a [1]", "data/a [1]/deep", "luns")) {
-            exec.need(call(), "btrfs", "subvolume", "create", mount + "/" + child);
+            run("btrfs", "subvolume", "create", mount + "/" + child);
             Files.writeString(mount.resolve(child + "/f"), "x");
             files.add(child + "/f");
         }
@@ -210,8 +145,7 @@ class BtrfsServicesTest {
     void syncCopiesNestedSubvolumes() throws Exception {
         List<String> files = nestedFiles();
         Path there = Files.createDirectory(dir.resolve("there"));
-        AutoService sync =
-                Services.let(host.adapter(), Services.of(Kind.SYNC, "", there.toString(), true, Selection.NONE));
+        AutoService sync = startSync(there.toString(), true);
         assertThat(host.sync(GROUP, sync, call())).isEqualTo("3 files copied, 3 bytes");
         files.forEach(file -> assertThat(there.resolve(file)).hasContent("x"));
         Files.delete(mount.resolve(files.get(0)));
@@ -225,9 +159,8 @@ class BtrfsServicesTest {
     void snapshotIncludesNestedSubvolumesAndAStreamNamesThem() throws Exception {
         List<String> files = nestedFiles();
         Files.createDirectory(mount.resolve(".snapshots"));
-        exec.need(call(), "btrfs", "subvolume", "create", mount + "/.snapshots/.unfinished");
-        AutoService sync =
-                Services.let(host.adapter(), Services.of(Kind.SYNC, "", "btrfs://" + dir, false, Selection.NONE));
+        run("btrfs", "subvolume", "create", mount + "/.snapshots/.unfinished");
+        AutoService sync = startSync("btrfs://" + dir, false);
         host.snapshot(GROUP, sync, "s1", call());
         for (String file : files) {
             Path copy = mount.resolve(".snapshots/s1").resolve(file);
@@ -246,7 +179,7 @@ class BtrfsServicesTest {
     @Test
     void tierMovesFilesOutOfWritableNestedSubvolumes() throws Exception {
         List<String> files = nestedFiles();
-        exec.need(call(), "btrfs", "subvolume", "snapshot", "-r", mount + "/luns", mount + "/frozen");
+        run("btrfs", "subvolume", "snapshot", "-r", mount + "/luns", mount + "/frozen");
         Path there = Files.createDirectory(dir.resolve("there"));
         AutoService tier = Services.let(
                 host.adapter(), Services.of(Kind.TIER, "", there.toString(), false, new Selection("", 0, 1)));
@@ -255,5 +188,9 @@ class BtrfsServicesTest {
                 .isEqualTo(2);
         assertThat(there.resolve(files.get(1))).hasContent("x");
         assertThat(mount.resolve("luns/f")).exists();
+    }
+
+    private AutoService startSync(String destination, boolean deletes) throws HostException {
+        return Services.let(host.adapter(), Services.of(Kind.SYNC, "", destination, deletes, Selection.NONE));
     }
 }

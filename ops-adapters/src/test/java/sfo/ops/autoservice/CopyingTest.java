@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static sfo.ops.autoservice.Services.GROUP;
-import static sfo.ops.autoservice.Services.call;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,40 +15,30 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ServiceRuns.Moved;
 import sfo.ops.api.ServiceRuns.Seen;
-import sfo.ops.exec.Exec;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;
 import sfo.testing.HostTest;
 
 /** Real rsync, between folders: what is copied, what stays, what goes. */
-@Timeout(60)
 @HostTest
-class CopyingTest {
+class CopyingTest extends Sandbox {
     private static final Selection OLD = new Selection("", 30, 0);
 
     private final Instant then = Instant.now().minus(Duration.ofDays(60));
-    private final Exec exec = new Exec();
 
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path dir;
-
-    private Path tank = Path.of("/nonexistent");
-    private Path there = Path.of("/nonexistent");
-    private VolumeServices host = new VolumeServices(tank, exec, new Folder(tank, exec));
+    private final Path tank = dir.resolve("tank");
+    private final Path there = dir.resolve("there");
+    private final VolumeServices host = new VolumeServices(dir.resolve("run"), EXEC, new Folder(tank, EXEC));
 
     @BeforeEach
     void folders() throws IOException {
         assumeTrue(VolumeServices.lacks().isEmpty(), "needs rsync");
-        tank = Files.createDirectories(dir.resolve("tank"));
-        there = Files.createDirectories(dir.resolve("there"));
-        host = new VolumeServices(dir.resolve("run"), exec, new Folder(tank, exec));
+        sh("mkdir tank there");
         for (String own : List.of(".sfo/smb/passdb", ".snapshots/x/f", "luns/vm-1")) {
             file(own, own, then);
         }
@@ -109,7 +98,7 @@ class CopyingTest {
         file("data/large", "x".repeat(5000), then);
         // what begins with an option, a blank or a line feed is a name like any other; of whatever script
         String odd = "-rf\0 x\0a\nb\0ü";
-        exec.need(call(), List.of("xargs", "--null", "touch", "--date=2020-01-01", "--"), prefixed(odd));
+        EXEC.need(call(), List.of("xargs", "--null", "touch", "--date=2020-01-01", "--"), prefixed(odd));
         AutoService tier = let(Kind.TIER, "", false, OLD);
         List<Seen> found = host.candidates(GROUP, tier, seen -> !seen.path().endsWith("large"), 100, call());
         assertThat(found)

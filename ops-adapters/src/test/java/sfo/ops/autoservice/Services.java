@@ -1,10 +1,11 @@
 package sfo.ops.autoservice;
 
-import java.time.Duration;
+import static sfo.ops.Sandbox.call;
+
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import sfo.ops.api.Adapter;
-import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
@@ -14,15 +15,15 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AutoServices;
 
 /** Definitions for tests, and the step that lets them run. */
-final class Services {
+public final class Services {
     static final String GROUP = "g1";
 
     private Services() {}
 
-    static AutoService of(Kind kind, String path, String to, boolean deletes, Selection selection) {
+    public static AutoService of(Kind kind, String path, String to, boolean deletes, Selection selection) {
         Retention retention = kind == Kind.SNAP ? new Retention(3, 0) : Retention.NONE;
         return new AutoService(
-                kind.name().toLowerCase(java.util.Locale.ROOT),
+                kind.name().toLowerCase(Locale.ROOT),
                 kind,
                 "tank",
                 "@daily",
@@ -38,10 +39,6 @@ final class Services {
 
     static AutoService of(Kind kind) {
         return of(kind, "", "", false, Selection.NONE);
-    }
-
-    static Call call() {
-        return Call.within(Duration.ofSeconds(30));
     }
 
     static AutoServices letting(AutoService... services) {

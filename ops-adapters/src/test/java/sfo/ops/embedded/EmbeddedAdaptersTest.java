@@ -1,20 +1,24 @@
 package sfo.ops.embedded;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static sfo.ops.embedded.Pair.B2;
-import static sfo.ops.embedded.Pair.GROUP;
+import static sfo.ops.embedded.EmbeddedPair.B2;
+import static sfo.ops.embedded.EmbeddedPair.GROUP;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
@@ -41,13 +45,14 @@ import sfo.protocol.plan.Resource;
             Resource.RaisedInterface.class,
             Resource.OpenInterface.class
         })
+@Execution(ExecutionMode.SAME_THREAD)
 class EmbeddedAdaptersTest extends AdapterContract<Resource> {
     @Parameter
     @SuppressWarnings("NullAway.Init")
     Class<? extends Resource> kind;
 
     @SuppressWarnings("NullAway.Init")
-    private Pair pair;
+    private EmbeddedPair pair;
 
     @SuppressWarnings("NullAway.Init")
     private Resource resource;
@@ -56,21 +61,21 @@ class EmbeddedAdaptersTest extends AdapterContract<Resource> {
 
     @BeforeParameterizedClassInvocation(injectArguments = false)
     void theStepsBeforeItAreDone(@TempDir Path root) throws Exception {
-        pair = new Pair(root);
+        pair = new EmbeddedPair(root);
         pair.startOnA();
         pair.world.cutPower("a");
-        List<Resource> plan = new ArrayList<>(Pair.plan(pair.b, B2));
+        List<Resource> plan = new ArrayList<>(EmbeddedPair.plan(pair.b, B2));
         plan.add(4, new Resource.IsolationLease(GROUP, "fo0"));
         if (kind == Resource.ImportedPool.class) {
             String point = pair.b.mountPoint(GROUP, "tank").toString();
-            plan.set(1, new Resource.ImportedPool(GROUP, Pair.volume(), point, B2));
+            plan.set(1, new Resource.ImportedPool(GROUP, EmbeddedPair.volume(), point, B2));
         }
         for (Resource each : plan) {
             resource = each;
             if (kind.isInstance(each)) {
                 break;
             }
-            Pair.apply(pair.b, each);
+            EmbeddedPair.apply(pair.b, each);
         }
         before = files();
     }
@@ -82,7 +87,7 @@ class EmbeddedAdaptersTest extends AdapterContract<Resource> {
 
     @Override
     protected Adapter<Resource> adapter() {
-        return Pair.adapter(pair.b, resource);
+        return EmbeddedPair.adapter(pair.b, resource);
     }
 
     @Override
@@ -94,18 +99,16 @@ class EmbeddedAdaptersTest extends AdapterContract<Resource> {
     @Override
     protected void halfApply() throws Exception {
         String name =
-                kind.getSimpleName().replaceAll("(?<=[a-z])(?=[A-Z])", "-").toLowerCase(java.util.Locale.ROOT);
+                kind.getSimpleName().replaceAll("(?<=[a-z])(?=[A-Z])", "-").toLowerCase(Locale.ROOT);
         pair.fault("b", name, "apply after fail");
-        assertThatThrownBy(() -> Pair.apply(pair.b, resource)).hasMessageContaining("fault injected");
+        assertThatThrownBy(() -> EmbeddedPair.apply(pair.b, resource)).hasMessageContaining("fault injected");
     }
 
     /** Restores all files to their state before the apply. */
     @Override
     protected void takeAway() throws Exception {
         Map<Path, byte[]> now = files();
-        for (Path path : now.keySet().stream()
-                .sorted(java.util.Comparator.reverseOrder())
-                .toList()) {
+        for (Path path : now.keySet().stream().sorted(Comparator.reverseOrder()).toList()) {
             byte[] was = before.get(path);
             if (was == null) {
                 Files.delete(path);

@@ -2,15 +2,24 @@ package sfo.ops.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static sfo.ops.embedded.Pair.A1;
-import static sfo.ops.embedded.Pair.ADDRESS;
-import static sfo.ops.embedded.Pair.B2;
-import static sfo.ops.embedded.Pair.GROUP;
-import static sfo.ops.embedded.Pair.call;
+import static sfo.ops.Sandbox.call;
+import static sfo.ops.embedded.EmbeddedPair.A1;
+import static sfo.ops.embedded.EmbeddedPair.ADDRESS;
+import static sfo.ops.embedded.EmbeddedPair.B2;
+import static sfo.ops.embedded.EmbeddedPair.GROUP;
+import static sfo.ops.embedded.EmbeddedPair.apply;
+import static sfo.ops.embedded.EmbeddedPair.bytes;
+import static sfo.ops.embedded.EmbeddedPair.definition;
+import static sfo.ops.embedded.EmbeddedPair.inspect;
+import static sfo.ops.embedded.EmbeddedPair.plan;
+import static sfo.ops.embedded.EmbeddedPair.revert;
+import static sfo.ops.embedded.EmbeddedPair.serve;
+import static sfo.ops.embedded.EmbeddedPair.state;
 
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,31 +47,22 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 class EmbeddedHostTest {
-    @TempDir
-    Path root;
-
-    Pair pair;
+    @AutoClose
+    private EmbeddedPair pair;
 
     @BeforeEach
-    void twoAppliances() throws Exception {
-        pair = new Pair(root);
-    }
-
-    @AfterEach
-    void close() {
-        pair.close();
+    void twoAppliances(@TempDir Path root) throws Exception {
+        pair = new EmbeddedPair(root);
     }
 
     @Test
     void aGroupWithASystemdUnitIsRefused() throws HostException {
         GroupDefinition group = new GroupDefinition("g", 1, "a", List.of("a", "b"), List.of(), List.of(), List.of())
                 .withUnits(List.of("db.service"));
-        assertThat(pair.a.probeUnits(group, Call.within(Duration.ofSeconds(10))))
-                .singleElement()
-                .satisfies(reason -> {
-                    assertThat(reason.code()).isEqualTo("UNIT-UNUSABLE");
-                    assertThat(reason.weight()).isEqualTo(Reason.Weight.BLOCKS);
-                });
+        assertThat(pair.a.probeUnits(group, call())).singleElement().satisfies(reason -> {
+            assertThat(reason.code()).isEqualTo("UNIT-UNUSABLE");
+            assertThat(reason.weight()).isEqualTo(Reason.Weight.BLOCKS);
+        });
     }
 
     @Test
@@ -76,9 +76,9 @@ class EmbeddedHostTest {
     void nobodyAnswersBeforeTheInterfaceOpens() throws Exception {
         pair.startOnA();
         pair.world.cutPower("a");
-        for (Resource resource : Pair.plan(pair.b, B2)) {
+        for (Resource resource : plan(pair.b, B2)) {
             assertThatThrownBy(() -> pair.read(1)).isInstanceOf(ConnectException.class);
-            Pair.apply(pair.b, resource);
+            apply(pair.b, resource);
         }
         assertThat(pair.world.holders(ADDRESS)).hasSize(1);
     }
@@ -91,39 +91,40 @@ class EmbeddedHostTest {
         List<Share> shares = IntStream.rangeClosed(1, 1000)
                 .mapToObj(i -> new Share("s" + i, Share.Protocol.NFS, "tank", "", false, true, List.of(), i, Map.of()))
                 .toList();
-        Pair.apply(pair.a, new Resource.NfsServer(GROUP, shares, mounts, "/state"));
-        Pair.apply(pair.a, new Resource.AnsweringShares(GROUP, shares, ADDRESS));
+        apply(pair.a, new Resource.NfsServer(GROUP, shares, mounts, "/state"));
+        apply(pair.a, new Resource.AnsweringShares(GROUP, shares, ADDRESS));
         List<Lun> disks = IntStream.rangeClosed(1, 100)
-                .mapToObj(i -> new Lun(i, "tank", Pair.lun().path(), Pair.lun().bytes(), "serial" + (100 + i)))
+                .mapToObj(i -> new Lun(
+                        i, "tank", EmbeddedPair.lun().path(), EmbeddedPair.lun().bytes(), "serial" + (100 + i)))
                 .toList();
         List<IscsiTarget> targets = IntStream.rangeClosed(1, 10)
                 .mapToObj(
                         i -> new IscsiTarget("t" + i, IscsiTarget.iqn(GROUP, "t" + i), i, disks, List.of(), List.of()))
                 .toList();
-        Pair.apply(pair.a, new Resource.IscsiServer(GROUP, targets, mounts));
-        Pair.apply(pair.a, new Resource.AnsweringTargets(GROUP, targets, ADDRESS));
+        apply(pair.a, new Resource.IscsiServer(GROUP, targets, mounts));
+        apply(pair.a, new Resource.AnsweringTargets(GROUP, targets, ADDRESS));
     }
 
     @Test
     void aFailoverCanBeRevertedAfterAnyStep() throws Exception {
         pair.startOnA();
         pair.world.cutPower("a");
-        Pair.state(pair.b);
-        List<Resource> plan = Pair.plan(pair.b, B2);
+        state(pair.b);
+        List<Resource> plan = plan(pair.b, B2);
         for (int cut = 0; cut <= plan.size(); cut++) {
             List<Facts> before = new ArrayList<>();
             for (Resource resource : plan) {
-                before.add(Pair.inspect(pair.b, resource));
+                before.add(inspect(pair.b, resource));
             }
             for (Resource resource : plan.subList(0, cut)) {
-                Pair.apply(pair.b, resource);
+                apply(pair.b, resource);
             }
             for (int i = plan.size() - 1; i >= 0; i--) {
-                Pair.revert(pair.b, plan.get(i), before.get(i));
-                Pair.revert(pair.b, plan.get(i), before.get(i));
+                revert(pair.b, plan.get(i), before.get(i));
+                revert(pair.b, plan.get(i), before.get(i));
             }
             for (int i = 0; i < plan.size(); i++) {
-                assertThat(Pair.inspect(pair.b, plan.get(i)))
+                assertThat(inspect(pair.b, plan.get(i)))
                         .as("cut after %d: %s", cut, plan.get(i).title())
                         .isEqualTo(before.get(i));
             }
@@ -135,80 +136,77 @@ class EmbeddedHostTest {
     void aHandleOpenedBeforeThePowerCutGoesOnAfterTheFailover() throws Exception {
         pair.startOnA();
         EmbeddedClient.Handle handle = pair.handle();
-        handle.write(0, Pair.bytes("acknowledged"));
+        handle.write(0, bytes("acknowledged"));
         pair.world.cutPower("a");
-        assertThatThrownBy(() -> handle.write(12, Pair.bytes("!")))
+        assertThatThrownBy(() -> handle.write(12, bytes("!")))
                 .isInstanceOf(ConnectException.class)
                 .hasMessageContaining("no appliance answers on 10.77.0.100");
-        Pair.serve(pair.b, B2);
-        assertThat(new String(handle.read(0, 12), java.nio.charset.StandardCharsets.UTF_8))
-                .isEqualTo("acknowledged");
-        handle.write(12, Pair.bytes("!"));
+        serve(pair.b, B2);
+        assertThat(new String(handle.read(0, 12), StandardCharsets.UTF_8)).isEqualTo("acknowledged");
+        handle.write(12, bytes("!"));
         assertThat(pair.read(13)).isEqualTo("acknowledged!");
     }
 
     @Test
     void anAddressThatAnotherApplianceServesIsNotFreeAndDoesNotOpenTwice() throws Exception {
         pair.startOnA();
-        Resource free = new Resource.FreeAddress(GROUP, Pair.definition(), "b");
-        assertThatThrownBy(() -> Pair.apply(pair.b, free))
+        Resource free = new Resource.FreeAddress(GROUP, definition(), "b");
+        assertThatThrownBy(() -> apply(pair.b, free))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("10.77.0.100 answers from 02:77:00:00:01:00 (a)");
-        Pair.apply(pair.b, new Resource.GroupHost(GROUP));
-        Pair.apply(pair.b, new Resource.ClosedInterface(GROUP, Pair.definition(), "b"));
-        assertThatThrownBy(
-                        () -> Pair.apply(pair.b, new Resource.OpenInterface(GROUP, Pair.definition(), "b", List.of())))
+        apply(pair.b, new Resource.GroupHost(GROUP));
+        apply(pair.b, new Resource.ClosedInterface(GROUP, definition(), "b"));
+        assertThatThrownBy(() -> apply(pair.b, new Resource.OpenInterface(GROUP, definition(), "b", List.of())))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("must be released before fo0 can be opened");
         assertThat(pair.world.holders(ADDRESS)).hasSize(1);
         pair.world.cutPower("a");
-        Pair.apply(pair.b, free);
+        apply(pair.b, free);
     }
 
     @Test
     void anOpenInterfaceSatisfiesTheClosedInterfaceStep() throws Exception {
         pair.startOnA();
-        Resource.ClosedInterface closed = new Resource.ClosedInterface(GROUP, Pair.definition(), "a");
-        assertThat(Pair.adapter(pair.a, closed).holds(closed, Pair.inspect(pair.a, closed)))
+        Resource.ClosedInterface closed = new Resource.ClosedInterface(GROUP, definition(), "a");
+        assertThat(EmbeddedPair.adapter(pair.a, closed).holds(closed, inspect(pair.a, closed)))
                 .isTrue();
     }
 
     @Test
     void stepsFailWithoutTheirPredecessors() throws Exception {
-        assertThatThrownBy(
-                        () -> Pair.apply(pair.b, new Resource.OpenInterface(GROUP, Pair.definition(), "b", List.of())))
+        assertThatThrownBy(() -> apply(pair.b, new Resource.OpenInterface(GROUP, definition(), "b", List.of())))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("network namespace of group web does not exist on b");
-        Pair.apply(pair.b, new Resource.GroupHost(GROUP));
-        assertThatThrownBy(() -> Pair.apply(pair.b, Pair.plan(pair.b, B2).get(5)))
+        apply(pair.b, new Resource.GroupHost(GROUP));
+        assertThatThrownBy(() -> apply(pair.b, plan(pair.b, B2).get(5)))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("volume tank is not mounted");
-        assertThatThrownBy(
-                        () -> Pair.apply(pair.b, new Resource.AnsweringShares(GROUP, List.of(Pair.share()), ADDRESS)))
+        assertThatThrownBy(() ->
+                        apply(pair.b, new Resource.AnsweringShares(GROUP, List.of(EmbeddedPair.share()), ADDRESS)))
                 .hasMessageContaining("NFS s");
     }
 
     @Test
     void removingTheNamespaceRemovesTheAddress() throws Exception {
         pair.startOnA();
-        Pair.revert(pair.a, new Resource.GroupHost(GROUP), Facts.NOTHING);
+        revert(pair.a, new Resource.GroupHost(GROUP), Facts.NOTHING);
         assertThat(pair.world.holders(ADDRESS)).isEmpty();
     }
 
     @Test
     void resourcesSurviveAnAgentRestartButNotAPowerCut() throws Exception {
         pair.startOnA();
-        pair.handle().write(0, Pair.bytes("x"));
+        pair.handle().write(0, bytes("x"));
         Optional<String> boot = pair.a.bootIdentity();
         EmbeddedHost restarted = pair.open("a");
         assertThat(restarted.bootIdentity()).isEqualTo(boot);
         assertThat(pair.read(1)).isEqualTo("x");
         pair.world.cutPower("a");
-        assertThatThrownBy(() -> Pair.state(restarted)).hasMessageContaining("a is powered off");
+        assertThatThrownBy(() -> state(restarted)).hasMessageContaining("a is powered off");
         EmbeddedHost booted = pair.open("a");
         assertThat(booted.bootIdentity()).isNotEqualTo(boot);
-        for (Resource resource : Pair.plan(booted, A1)) {
-            Facts facts = Pair.inspect(booted, resource);
+        for (Resource resource : plan(booted, A1)) {
+            Facts facts = inspect(booted, resource);
             assertThat(facts.isNothing()
                             || facts.get("role").equals("idle")
                             || facts.get("free").equals("yes")
@@ -216,7 +214,7 @@ class EmbeddedHostTest {
                     .as(resource.title() + " " + facts)
                     .isTrue();
         }
-        assertThatThrownBy(() -> Pair.state(restarted)).hasMessageContaining("power-cycled");
+        assertThatThrownBy(() -> state(restarted)).hasMessageContaining("power-cycled");
     }
 
     @Test
@@ -254,55 +252,54 @@ class EmbeddedHostTest {
     void anInjectedFaultFiresOnceAtTheNamedOperation() throws Exception {
         Resource resource = new Resource.GroupHost(GROUP);
         pair.fault("b", "group-host", "apply after fail");
-        assertThatThrownBy(() -> Pair.apply(pair.b, resource)).hasMessageContaining("fault injected after apply");
-        assertThat(Pair.inspect(pair.b, resource).isNothing()).isFalse();
-        Pair.apply(pair.b, resource);
+        assertThatThrownBy(() -> apply(pair.b, resource)).hasMessageContaining("fault injected after apply");
+        assertThat(inspect(pair.b, resource).isNothing()).isFalse();
+        apply(pair.b, resource);
         pair.fault("b", "group-host", "revert die");
-        Pair.apply(pair.b, resource);
+        apply(pair.b, resource);
         assertThat(pair.deaths).hasValue(0);
-        Pair.revert(pair.b, resource, Facts.NOTHING);
+        revert(pair.b, resource, Facts.NOTHING);
         assertThat(pair.deaths).hasValue(1);
         pair.fault("b", "group-host", "hang-ms 60000");
-        assertThatThrownBy(() -> Pair.adapter(pair.b, resource)
-                        .apply(resource, sfo.ops.api.Call.within(java.time.Duration.ofMillis(30))))
+        assertThatThrownBy(() ->
+                        EmbeddedPair.adapter(pair.b, resource).apply(resource, Call.within(Duration.ofMillis(30))))
                 .hasMessageContaining("timed out");
         pair.fault("b", "group-host", "explode");
-        assertThatThrownBy(() -> Pair.apply(pair.b, resource)).hasMessageContaining("expected [apply|revert]");
+        assertThatThrownBy(() -> apply(pair.b, resource)).hasMessageContaining("expected [apply|revert]");
     }
 
     @Test
     void aLunSurvivesAFailoverAndAMissingOneIsNotRecreated() throws Exception {
         pair.startOnA();
-        EmbeddedClient.Handle disk =
-                new EmbeddedClient(pair.world).disk(ADDRESS, Pair.target().iqn(), Pair.lun());
-        disk.write(4096, Pair.bytes("acknowledged"));
-        assertThat(pair.a.lunFiles().make(GROUP, Pair.lun(), call()))
+        EmbeddedClient.Handle disk = new EmbeddedClient(pair.world)
+                .disk(ADDRESS, EmbeddedPair.target().iqn(), EmbeddedPair.lun());
+        disk.write(4096, bytes("acknowledged"));
+        assertThat(pair.a.lunFiles().make(GROUP, EmbeddedPair.lun(), call()))
                 .as("the file that is there")
                 .isFalse();
         pair.world.cutPower("a");
-        Pair.serve(pair.b, B2);
-        assertThat(new String(disk.read(4096, 12), java.nio.charset.StandardCharsets.UTF_8))
-                .isEqualTo("acknowledged");
+        serve(pair.b, B2);
+        assertThat(new String(disk.read(4096, 12), StandardCharsets.UTF_8)).isEqualTo("acknowledged");
 
-        pair.b.lunFiles().remove(GROUP, Pair.lun(), call());
-        Resource server = Pair.plan(pair.b, B2).get(8);
-        assertThatThrownBy(() -> Pair.apply(pair.b, server))
+        pair.b.lunFiles().remove(GROUP, EmbeddedPair.lun(), call());
+        Resource server = plan(pair.b, B2).get(8);
+        assertThatThrownBy(() -> apply(pair.b, server))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("luns/vm-1 does not exist");
-        Resource asked = new Resource.AnsweringTargets(GROUP, List.of(Pair.target()), ADDRESS);
-        assertThatThrownBy(() -> Pair.apply(pair.b, asked)).hasMessageContaining("vm LUN 1");
+        Resource asked = new Resource.AnsweringTargets(GROUP, List.of(EmbeddedPair.target()), ADDRESS);
+        assertThatThrownBy(() -> apply(pair.b, asked)).hasMessageContaining("vm LUN 1");
     }
 
     @Test
     void aClientReadsAndWritesBelowItsShareOnly() throws Exception {
         pair.startOnA();
         EmbeddedClient client = new EmbeddedClient(pair.world);
-        assertThatThrownBy(() -> client.open(ADDRESS, Pair.share().protocol(), "s", "../.sfo/claim")
-                        .write(0, Pair.bytes("x")))
+        assertThatThrownBy(() -> client.open(ADDRESS, EmbeddedPair.share().protocol(), "s", "../.sfo/claim")
+                        .write(0, bytes("x")))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("expected a path below");
-        assertThatThrownBy(() ->
-                        client.open(ADDRESS, Pair.share().protocol(), "t", "f").read(0, 1))
+        assertThatThrownBy(() -> client.open(ADDRESS, EmbeddedPair.share().protocol(), "t", "f")
+                        .read(0, 1))
                 .hasMessageContaining("share \"t\" is not served");
     }
 }

@@ -2,13 +2,21 @@ package sfo.ops.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
-import static sfo.ops.embedded.Pair.A1;
-import static sfo.ops.embedded.Pair.A3;
-import static sfo.ops.embedded.Pair.B2;
-import static sfo.ops.embedded.Pair.GROUP;
-import static sfo.ops.embedded.Pair.call;
-import static sfo.ops.embedded.Pair.volume;
+import static sfo.ops.Sandbox.call;
+import static sfo.ops.Sandbox.until;
+import static sfo.ops.embedded.EmbeddedPair.A1;
+import static sfo.ops.embedded.EmbeddedPair.A3;
+import static sfo.ops.embedded.EmbeddedPair.B2;
+import static sfo.ops.embedded.EmbeddedPair.GROUP;
+import static sfo.ops.embedded.EmbeddedPair.apply;
+import static sfo.ops.embedded.EmbeddedPair.bytes;
+import static sfo.ops.embedded.EmbeddedPair.inspect;
+import static sfo.ops.embedded.EmbeddedPair.plan;
+import static sfo.ops.embedded.EmbeddedPair.revert;
+import static sfo.ops.embedded.EmbeddedPair.serve;
+import static sfo.ops.embedded.EmbeddedPair.state;
+import static sfo.ops.embedded.EmbeddedPair.sync;
+import static sfo.ops.embedded.EmbeddedPair.volume;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +24,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,34 +39,26 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 class EmbeddedMirrorTest {
-    @TempDir
-    Path root;
-
-    Pair pair;
+    @AutoClose
+    private EmbeddedPair pair;
 
     @BeforeEach
-    void aServesAndMirrorsToB() throws Exception {
-        pair = new Pair(root);
+    void aServesAndMirrorsToB(@TempDir Path root) throws Exception {
+        pair = new EmbeddedPair(root);
         pair.startOnA();
-        pair.handle().write(0, Pair.bytes("first"));
+        pair.handle().write(0, bytes("first"));
     }
 
     private static Resource.PrimaryVolume primary(String appliance, Claim claim) {
         return new Resource.PrimaryVolume(GROUP, volume(), appliance, claim);
     }
 
-    /** Stops the mirror monitors, which would write while the directory is being removed. */
-    @AfterEach
-    void close() {
-        pair.close();
-    }
-
     @Test
     void aWriteIsOnBothSidesWhenItReturns() throws Exception {
         assertThat(Files.readString(file("b"))).isEqualTo("first");
-        assertThat(Pair.state(pair.a).role()).isEqualTo(Role.PRIMARY);
-        assertThat(Pair.state(pair.b).role()).isEqualTo(Role.SECONDARY);
-        assertThat(Pair.sync(pair.b)).isEqualTo(Sync.REPLICATING);
+        assertThat(state(pair.a).role()).isEqualTo(Role.PRIMARY);
+        assertThat(state(pair.b).role()).isEqualTo(Role.SECONDARY);
+        assertThat(sync(pair.b)).isEqualTo(Sync.REPLICATING);
     }
 
     private Path file(String appliance) {
@@ -69,44 +69,44 @@ class EmbeddedMirrorTest {
     void aBrokenLinkLeavesThePrimarySoloAndTheReplicaLostAndBothRememberIt() throws Exception {
         Instant cut = Instant.now();
         pair.world.cutLink("a", "b");
-        pair.handle().write(0, Pair.bytes("alone"));
+        pair.handle().write(0, bytes("alone"));
         assertThat(Files.readString(file("b"))).isEqualTo("first");
-        assertThat(Pair.sync(pair.a)).isEqualTo(Sync.SOLO);
-        assertThat(Pair.sync(pair.b)).isEqualTo(Sync.LOST);
-        assertThat(Pair.state(pair.b).since().orElseThrow()).isAfterOrEqualTo(cut);
-        Instant since = Pair.state(pair.a).since().orElseThrow();
+        assertThat(sync(pair.a)).isEqualTo(Sync.SOLO);
+        assertThat(sync(pair.b)).isEqualTo(Sync.LOST);
+        assertThat(state(pair.b).since().orElseThrow()).isAfterOrEqualTo(cut);
+        Instant since = state(pair.a).since().orElseThrow();
         pair.world.mendLink("a", "b");
         pair.world.cutPower("a");
         pair.a = pair.open("a");
-        assertThat(Pair.sync(pair.a)).isEqualTo(Sync.SOLO);
-        assertThat(Pair.state(pair.a).since()).contains(since);
+        assertThat(sync(pair.a)).isEqualTo(Sync.SOLO);
+        assertThat(state(pair.a).since()).contains(since);
     }
 
     @Test
     void aPrimaryWhosePolicyIsToBlockTakesNoWriteWithoutItsReplica() throws Exception {
         Volume blocking = volume(Volume.LinkLoss.BLOCK);
         Claim next = new Claim(2, "a", "again");
-        Pair.apply(pair.a, new Resource.PrimaryVolume(GROUP, blocking, "a", next));
+        apply(pair.a, new Resource.PrimaryVolume(GROUP, blocking, "a", next));
         pair.world.cutLink("a", "b");
-        assertThatThrownBy(() -> pair.handle().write(0, Pair.bytes("alone")))
+        assertThatThrownBy(() -> pair.handle().write(0, bytes("alone")))
                 .hasMessageContaining("is blocking writes on a");
-        assertThat(Pair.sync(pair.a)).isEqualTo(Sync.BLOCKED);
+        assertThat(sync(pair.a)).isEqualTo(Sync.BLOCKED);
         assertThat(Files.readString(file("a"))).isEqualTo("first");
     }
 
     @Test
     void aReplicaInTheMiddleOfAResyncIsNeverPromoted() throws Exception {
         pair.world.cutLink("a", "b");
-        Pair.state(pair.b);
+        state(pair.b);
         pair.world.mendLink("a", "b");
         pair.fault("a", "mirror-copy", "fail");
         Target target = pair.b.mirror().openTarget(GROUP, volume(), A1, false, call());
-        Pair.connect(pair.a, pair.b, A1, target);
+        EmbeddedPair.connect(pair.a, pair.b, A1, target);
         pair.world.cutPower("a");
         pair.world.cutPower("b");
         pair.b = pair.open("b");
-        assertThat(Pair.sync(pair.b)).isEqualTo(Sync.INCONSISTENT);
-        assertThatThrownBy(() -> Pair.apply(pair.b, primary("b", B2)))
+        assertThat(sync(pair.b)).isEqualTo(Sync.INCONSISTENT);
+        assertThatThrownBy(() -> apply(pair.b, primary("b", B2)))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("is inconsistent since");
     }
@@ -115,7 +115,7 @@ class EmbeddedMirrorTest {
     @Test
     void aRevertThatWasCutOffBetweenItsRecordsIsCompletedByTheNext() throws Exception {
         pair.world.cutLink("a", "b");
-        Resource.PrimaryVolume promoted = new Resource.PrimaryVolume(GROUP, volume(), "b", Pair.B2);
+        Resource.PrimaryVolume promoted = new Resource.PrimaryVolume(GROUP, volume(), "b", EmbeddedPair.B2);
         Adapter<Resource.PrimaryVolume> adapter = pair.b.mirror().primary();
         Facts before = adapter.inspect(promoted, call());
         adapter.apply(promoted, call());
@@ -124,8 +124,8 @@ class EmbeddedMirrorTest {
         adapter.revert(promoted, before, call());
         pair.b.volumes().runs(id, running);
         adapter.revert(promoted, before, call());
-        assertThat(Pair.state(pair.b).role()).isNotEqualTo(Role.PRIMARY);
-        assertThat(Pair.sync(pair.b)).isEqualTo(Sync.LOST);
+        assertThat(state(pair.b).role()).isNotEqualTo(Role.PRIMARY);
+        assertThat(sync(pair.b)).isEqualTo(Sync.LOST);
     }
 
     @Test
@@ -138,29 +138,29 @@ class EmbeddedMirrorTest {
     @Test
     void exportingAReplicaKeepsItPromotable() throws Exception {
         pair.world.cutLink("a", "b");
-        Optional<Instant> since = Pair.state(pair.b).since();
+        Optional<Instant> since = state(pair.b).since();
         pair.b.mirror().openTarget(GROUP, volume(), A1, false, call());
-        assertThat(Pair.sync(pair.b)).isEqualTo(Sync.LOST);
-        assertThat(Pair.state(pair.b).since()).isEqualTo(since);
+        assertThat(sync(pair.b)).isEqualTo(Sync.LOST);
+        assertThat(state(pair.b).since()).isEqualTo(since);
         pair.world.cutPower("a");
-        Pair.serve(pair.b, B2);
+        serve(pair.b, B2);
         assertThat(pair.read(5)).isEqualTo("first");
     }
 
     @Test
     void aLowerClaimIsRefusedByPromotionExportAndMount() throws Exception {
         pair.world.cutPower("a");
-        Pair.apply(pair.b, primary("b", B2));
-        Pair.revert(pair.b, primary("b", B2), Facts.of("role", "secondary"));
-        assertThatThrownBy(() -> Pair.apply(pair.b, primary("b", A1))).hasMessageContaining("has seen claim 2-b-two");
+        apply(pair.b, primary("b", B2));
+        revert(pair.b, primary("b", B2), Facts.of("role", "secondary"));
+        assertThatThrownBy(() -> apply(pair.b, primary("b", A1))).hasMessageContaining("has seen claim 2-b-two");
         assertThatThrownBy(() -> pair.b.mirror().openTarget(GROUP, volume(), A1, false, call()))
                 .hasMessageContaining("superseded");
         Files.writeString(
                 pair.world.appliance("b").resolve("volumes/web/tank/data/.sfo/claim"),
                 sfo.protocol.json.Json.text(new Claim(9, "a", "nine")));
-        Pair.apply(pair.b, primary("b", A3));
+        apply(pair.b, primary("b", A3));
         String mount = pair.b.mountPoint(GROUP, "tank").toString();
-        assertThatThrownBy(() -> Pair.apply(pair.b, new Resource.MountedVolume(GROUP, volume(), mount, A3)))
+        assertThatThrownBy(() -> apply(pair.b, new Resource.MountedVolume(GROUP, volume(), mount, A3)))
                 .hasMessageContaining("has claim 9-a-nine");
     }
 
@@ -168,88 +168,90 @@ class EmbeddedMirrorTest {
     void aStalePrimaryCantConnectToTheExportOfANewerClaim() throws Exception {
         Target stale = new Target("tank", "b", 10809, GROUP + "/tank/" + A1.tag());
         pair.world.cutLink("a", "b");
-        Pair.state(pair.a);
+        state(pair.a);
         pair.world.mendLink("a", "b");
-        Pair.apply(pair.b, primary("b", B2));
-        assertThatThrownBy(() -> Pair.connect(pair.a, pair.b, A1, stale)).hasMessageContaining("has no export");
-        Pair.revert(pair.b, primary("b", B2), Facts.of("role", "idle"));
+        apply(pair.b, primary("b", B2));
+        assertThatThrownBy(() -> EmbeddedPair.connect(pair.a, pair.b, A1, stale))
+                .hasMessageContaining("has no export");
+        revert(pair.b, primary("b", B2), Facts.of("role", "idle"));
         Target target = pair.b.mirror().openTarget(GROUP, volume(), A3, false, call());
-        assertThatThrownBy(() -> Pair.connect(pair.a, pair.b, A1, target)).hasMessageContaining("a newer claim exists");
+        assertThatThrownBy(() -> EmbeddedPair.connect(pair.a, pair.b, A1, target))
+                .hasMessageContaining("a newer claim exists");
     }
 
     @Test
     void promotingCutsTheFormerPrimaryOff() throws Exception {
-        Pair.apply(pair.b, primary("b", B2));
-        pair.handle().write(0, Pair.bytes("stale"));
+        apply(pair.b, primary("b", B2));
+        pair.handle().write(0, bytes("stale"));
         assertThat(Files.readString(file("b"))).isEqualTo("first");
-        assertThat(Pair.sync(pair.a)).isEqualTo(Sync.SOLO);
+        assertThat(sync(pair.a)).isEqualTo(Sync.SOLO);
     }
 
     @Test
     void revertingAPromotionWithoutWritesRestoresTheReplica() throws Exception {
         pair.world.cutPower("a");
-        Instant since = Pair.state(pair.b).since().orElseThrow();
-        Pair.apply(pair.b, primary("b", B2));
-        assertThat(Pair.sync(pair.b)).isEqualTo(Sync.SOLO);
-        Pair.revert(pair.b, primary("b", B2), Facts.of("role", "secondary"));
-        assertThat(Pair.sync(pair.b)).isEqualTo(Sync.LOST);
-        assertThat(Pair.state(pair.b).since()).contains(since);
-        Pair.apply(pair.b, primary("b", B2));
-        Pair.serve(pair.b, B2);
-        pair.handle().write(0, Pair.bytes("later"));
-        for (int i = Pair.plan(pair.b, B2).size() - 1; i >= 0; i--) {
+        Instant since = state(pair.b).since().orElseThrow();
+        apply(pair.b, primary("b", B2));
+        assertThat(sync(pair.b)).isEqualTo(Sync.SOLO);
+        revert(pair.b, primary("b", B2), Facts.of("role", "secondary"));
+        assertThat(sync(pair.b)).isEqualTo(Sync.LOST);
+        assertThat(state(pair.b).since()).contains(since);
+        apply(pair.b, primary("b", B2));
+        serve(pair.b, B2);
+        pair.handle().write(0, bytes("later"));
+        for (int i = plan(pair.b, B2).size() - 1; i >= 0; i--) {
             Facts before = i == 0 ? Facts.of("role", "secondary") : Facts.NOTHING;
-            Pair.revert(pair.b, Pair.plan(pair.b, B2).get(i), before);
+            revert(pair.b, plan(pair.b, B2).get(i), before);
         }
-        assertThat(Pair.sync(pair.b)).as("its writes are nowhere else").isEqualTo(Sync.SOLO);
+        assertThat(sync(pair.b)).as("its writes are nowhere else").isEqualTo(Sync.SOLO);
     }
 
     @Test
     void aCleanFailbackNeedsNoResync() throws Exception {
         pair.world.cutPower("a");
-        Pair.serve(pair.b, B2);
-        pair.handle().write(0, Pair.bytes("on-b!"));
+        serve(pair.b, B2);
+        pair.handle().write(0, bytes("on-b!"));
         pair.a = pair.open("a");
         pair.mirror(pair.b, pair.a, B2);
         assertThat(Files.readString(file("a"))).isEqualTo("on-b!");
-        for (int i = Pair.plan(pair.b, B2).size() - 1; i >= 0; i--) {
+        for (int i = plan(pair.b, B2).size() - 1; i >= 0; i--) {
             Facts before = i == 0 ? Facts.of("role", "secondary") : Facts.NOTHING;
-            Pair.revert(pair.b, Pair.plan(pair.b, B2).get(i), before);
+            revert(pair.b, plan(pair.b, B2).get(i), before);
         }
-        assertThat(Pair.sync(pair.b)).isEqualTo(Sync.CLEAN);
-        Pair.state(pair.a); // Poll first, as the monitor would.
+        assertThat(sync(pair.b)).isEqualTo(Sync.CLEAN);
+        state(pair.a); // Poll first, as the monitor would.
         pair.a.mirror().closeTarget(GROUP, volume(), true, call());
-        assertThat(Pair.sync(pair.a)).isEqualTo(Sync.CLEAN);
+        assertThat(sync(pair.a)).isEqualTo(Sync.CLEAN);
         Target target = pair.b.mirror().openTarget(GROUP, volume(), A3, true, call());
-        Pair.apply(pair.a, primary("a", A3));
+        apply(pair.a, primary("a", A3));
         Resource mirrored = new Resource.MirroredVolume(GROUP, volume(), A3, target);
-        Facts before = Pair.inspect(pair.a, mirrored);
-        Pair.apply(pair.a, mirrored);
-        Pair.apply(pair.a, mirrored);
-        assertThat(Pair.adapter(pair.a, mirrored).holds(mirrored, Pair.inspect(pair.a, mirrored)))
+        Facts before = inspect(pair.a, mirrored);
+        apply(pair.a, mirrored);
+        apply(pair.a, mirrored);
+        assertThat(EmbeddedPair.adapter(pair.a, mirrored).holds(mirrored, inspect(pair.a, mirrored)))
                 .isTrue();
-        pair.b.mirror().targetSynced(GROUP, volume(), A3, Pair.state(pair.a).link(), call());
-        Pair.serve(pair.a, A3);
-        pair.handle().write(0, Pair.bytes("home!"));
+        pair.b.mirror().targetSynced(GROUP, volume(), A3, state(pair.a).link(), call());
+        serve(pair.a, A3);
+        pair.handle().write(0, bytes("home!"));
         assertThat(Files.readString(file("b"))).isEqualTo("home!");
-        Pair.revert(pair.a, mirrored, before);
-        Pair.revert(pair.a, mirrored, before);
-        assertThat(Pair.sync(pair.a)).isEqualTo(Sync.SOLO);
+        revert(pair.a, mirrored, before);
+        revert(pair.a, mirrored, before);
+        assertThat(sync(pair.a)).isEqualTo(Sync.SOLO);
     }
 
     @Test
     void closingTheExportUncleanlyMarksTheReplicaLost() throws Exception {
         pair.b.mirror().closeTarget(GROUP, volume(), false, call());
-        assertThat(Pair.sync(pair.b)).isEqualTo(Sync.LOST);
-        assertThat(Pair.state(pair.b).role()).isEqualTo(Role.IDLE);
-        assertThat(Pair.sync(pair.a)).isEqualTo(Sync.SOLO);
+        assertThat(sync(pair.b)).isEqualTo(Sync.LOST);
+        assertThat(state(pair.b).role()).isEqualTo(Role.IDLE);
+        assertThat(sync(pair.a)).isEqualTo(Sync.SOLO);
     }
 
     @Test
     void syncedIsBelievedOnlyForTheClaimOfALiveExport() throws Exception {
         assertThatThrownBy(() -> pair.b.mirror().targetSynced(GROUP, volume(), B2, "link", call()))
                 .hasMessageContaining("no export \"link\" for claim 2-b-two");
-        String link = Pair.state(pair.a).link();
+        String link = state(pair.a).link();
         pair.world.cutLink("a", "b");
         assertThatThrownBy(() -> pair.b.mirror().targetSynced(GROUP, volume(), A1, link, call()))
                 .hasMessageContaining("has been disconnected");
@@ -258,35 +260,35 @@ class EmbeddedMirrorTest {
     @Test
     void writesThatOnlyTheFormerPrimaryHasAreKeptWhenItIsOverwritten() throws Exception {
         pair.world.cutLink("a", "b");
-        pair.handle().write(0, Pair.bytes("alone"));
+        pair.handle().write(0, bytes("alone"));
         pair.world.cutPower("a");
         pair.world.mendLink("a", "b");
-        Pair.serve(pair.b, B2);
+        serve(pair.b, B2);
         pair.a = pair.open("a");
         pair.mirror(pair.b, pair.a, B2);
         assertThat(Files.readString(file("a"))).isEqualTo("first");
         Path kept = pair.world.appliance("a").resolve("volumes/web/tank/kept-before-2-b-two/data/file");
         assertThat(Files.readString(kept)).isEqualTo("alone");
-        assertThat(Pair.state(pair.a).detail()).contains("kept-before-2-b-two");
+        assertThat(state(pair.a).detail()).contains("kept-before-2-b-two");
     }
 
     @Test
     void aResyncThatItsAgentDidNotFinishIsFinishedByTheNextOne() throws Exception {
         pair.world.cutLink("a", "b");
-        pair.handle().write(0, Pair.bytes("alone"));
+        pair.handle().write(0, bytes("alone"));
         pair.world.mendLink("a", "b");
         pair.fault("a", "mirror-copy", "fail");
         Target target = pair.b.mirror().openTarget(GROUP, volume(), A1, false, call());
-        Pair.connect(pair.a, pair.b, A1, target);
+        EmbeddedPair.connect(pair.a, pair.b, A1, target);
         EmbeddedHost next = pair.open("a");
         AtomicInteger told = new AtomicInteger();
         next.mirror().watch((group, volume) -> told.incrementAndGet());
-        await().until(() -> Pair.sync(next) == Sync.REPLICATING);
-        await().until(() -> told.get() > 0);
+        until(() -> sync(next) == Sync.REPLICATING);
+        until(() -> told.get() > 0);
         assertThat(Files.readString(file("b"))).isEqualTo("alone");
-        assertThat(Pair.sync(pair.b)).isEqualTo(Sync.INCONSISTENT);
-        pair.b.mirror().targetSynced(GROUP, volume(), A1, Pair.state(next).link(), call());
-        assertThat(Pair.sync(pair.b)).isEqualTo(Sync.REPLICATING);
+        assertThat(sync(pair.b)).isEqualTo(Sync.INCONSISTENT);
+        pair.b.mirror().targetSynced(GROUP, volume(), A1, state(next).link(), call());
+        assertThat(sync(pair.b)).isEqualTo(Sync.REPLICATING);
     }
 
     @Test
@@ -296,8 +298,8 @@ class EmbeddedMirrorTest {
         assertThatThrownBy(() -> pair.a.mirror().format(GROUP, volume(), call()))
                 .hasMessageContaining("is not empty: data");
         pair.b.mirror().destroy(GROUP, volume(), call());
-        assertThat(Pair.sync(pair.b)).isEqualTo(Sync.NEW);
-        assertThatThrownBy(() -> Pair.revert(pair.a, primary("a", A1), Facts.of("role", "idle")))
+        assertThat(sync(pair.b)).isEqualTo(Sync.NEW);
+        assertThatThrownBy(() -> revert(pair.a, primary("a", A1), Facts.of("role", "idle")))
                 .hasMessageContaining("still mounted");
     }
 }

@@ -3,8 +3,8 @@ package sfo.ops.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import static sfo.ops.embedded.Pair.GROUP;
-import static sfo.ops.embedded.Pair.call;
+import static sfo.ops.Sandbox.call;
+import static sfo.ops.embedded.EmbeddedPair.GROUP;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +12,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,22 +38,19 @@ class EmbeddedServicesTest {
     private static final Instant OLD = Instant.parse("2020-01-01T00:00:00Z");
     private static final VolumeId TANK = new VolumeId(GROUP, "tank");
 
-    private Pair pair;
+    @AutoClose
+    private EmbeddedPair pair;
+
     private Path archive;
     private ServiceRuns runs;
 
     @BeforeEach
     void serve(@TempDir Path dir) throws Exception {
-        pair = new Pair(dir.resolve("world"));
+        pair = new EmbeddedPair(dir.resolve("world"));
         archive = Files.createDirectories(dir.resolve("archive"));
         pair.startOnA();
-        pair.handle().write(0, Pair.bytes("hello"));
+        pair.handle().write(0, EmbeddedPair.bytes("hello"));
         runs = pair.a.serviceRuns();
-    }
-
-    @AfterEach
-    void end() {
-        pair.close();
     }
 
     private static AutoService service(Kind kind, String to, Selection selection) {
@@ -63,7 +60,7 @@ class EmbeddedServicesTest {
     }
 
     private AutoService let(AutoService service) throws Exception {
-        Pair.apply(pair.a, new Resource.AutoServices(GROUP, List.of(service)));
+        EmbeddedPair.apply(pair.a, new Resource.AutoServices(GROUP, List.of(service)));
         return service;
     }
 
@@ -79,7 +76,7 @@ class EmbeddedServicesTest {
     void aSnapshotAndItsHistoryAreOnBothSides() throws Exception {
         AutoService snap = let(service(Kind.SNAP, "", Selection.NONE));
         runs.snapshot(GROUP, snap, "s-1", call());
-        pair.handle().write(0, Pair.bytes("later"));
+        pair.handle().write(0, EmbeddedPair.bytes("later"));
         for (Path side : List.of(onA(), onB())) {
             assertThat(side.resolve(".snapshots/s-1/data/file")).hasContent("hello");
         }
@@ -93,7 +90,7 @@ class EmbeddedServicesTest {
         assertThat(onB().resolve(".snapshots")).isEmptyDirectory();
         assertThat(runs.scrub(GROUP, let(service(Kind.SCRUB, "", Selection.NONE)), call()))
                 .endsWith("no errors");
-        Pair.revert(pair.a, new Resource.AutoServices(GROUP, List.of()), Facts.NOTHING);
+        EmbeddedPair.revert(pair.a, new Resource.AutoServices(GROUP, List.of()), Facts.NOTHING);
         assertThatThrownBy(() -> runs.snapshots(GROUP, snap, call())).isInstanceOf(TakenAway.class);
     }
 

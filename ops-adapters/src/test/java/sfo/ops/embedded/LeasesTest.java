@@ -1,6 +1,8 @@
 package sfo.ops.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.ops.Sandbox.call;
+import static sfo.ops.Sandbox.holds;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,7 +13,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.api.Adapter;
-import sfo.ops.api.Call;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
@@ -36,31 +37,15 @@ class LeasesTest {
     private static final Resource.IsolationLease LEASE = new Resource.IsolationLease("g", "fo0");
     private static final long MINUTE = Duration.ofMinutes(1).toNanos();
 
-    private static Call call() {
-        return Call.within(Duration.ofSeconds(20));
-    }
-
-    @SuppressWarnings("unchecked")
-    private static <R extends Resource> Adapter<R> adapter(EmbeddedHost host, R resource) {
-        return (Adapter<R>) host.adapters().stream()
-                .filter(adapter -> adapter.kind() == resource.getClass())
-                .findFirst()
-                .orElseThrow();
-    }
-
-    private static <R extends Resource> void make(EmbeddedHost host, R resource) throws Exception {
-        adapter(host, resource).apply(resource, call());
-    }
-
     @Test
     void nobodyAnswersOnceTheLeaseHasRunOutThoughTheInterfaceIsOpen(@TempDir Path folder) throws Exception {
         EmbeddedHost host = EmbeddedHost.open(folder, "a", "127.0.0.1", List.of(), () -> {});
         World world = World.at(folder);
         host.passUntil(GROUP, System.nanoTime() + MINUTE, call());
-        make(host, new Resource.GroupHost("g"));
-        make(host, new Resource.ClosedInterface("g", SLOT, "a"));
-        make(host, LEASE);
-        make(host, new Resource.OpenInterface("g", SLOT, "a", List.of()));
+        EmbeddedPair.apply(host, new Resource.GroupHost("g"));
+        EmbeddedPair.apply(host, new Resource.ClosedInterface("g", SLOT, "a"));
+        EmbeddedPair.apply(host, LEASE);
+        EmbeddedPair.apply(host, new Resource.OpenInterface("g", SLOT, "a", List.of()));
         assertThat(world.holders(ADDRESS)).hasSize(1);
         host.passUntil(GROUP, System.nanoTime() - 1, call());
         assertThat(world.holders(ADDRESS)).isEmpty();
@@ -72,13 +57,13 @@ class LeasesTest {
     void aLeaseThatWasNeverGrantedLetsNothingPassAndItsRevertTakesItAway(@TempDir Path folder) throws Exception {
         EmbeddedHost host = EmbeddedHost.open(folder, "a", "127.0.0.1", List.of(), () -> {});
         World world = World.at(folder);
-        make(host, new Resource.GroupHost("g"));
-        make(host, new Resource.ClosedInterface("g", SLOT, "a"));
-        make(host, LEASE);
-        make(host, new Resource.OpenInterface("g", SLOT, "a", List.of()));
+        EmbeddedPair.apply(host, new Resource.GroupHost("g"));
+        EmbeddedPair.apply(host, new Resource.ClosedInterface("g", SLOT, "a"));
+        EmbeddedPair.apply(host, LEASE);
+        EmbeddedPair.apply(host, new Resource.OpenInterface("g", SLOT, "a", List.of()));
         assertThat(world.holders(ADDRESS)).isEmpty();
-        Adapter<Resource.IsolationLease> adapter = adapter(host, LEASE);
-        assertThat(adapter.holds(LEASE, adapter.inspect(LEASE, call()))).isTrue();
+        Adapter<Resource.IsolationLease> adapter = EmbeddedPair.adapter(host, LEASE);
+        assertThat(holds(adapter, LEASE)).isTrue();
         adapter.revert(LEASE, Facts.NOTHING, call());
         assertThat(adapter.inspect(LEASE, call())).isEqualTo(Facts.NOTHING);
         assertThat(world.holders(ADDRESS)).hasSize(1);

@@ -2,12 +2,12 @@ package sfo.ops.exec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static sfo.ops.Sandbox.call;
+import static sfo.ops.Sandbox.until;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
@@ -16,11 +16,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
 /** Commands that do their worst: nothing of them is left, and the agent goes on. */
 @Timeout(60)
+@Execution(ExecutionMode.CONCURRENT)
 class ExecTest {
     /** Writes the process id of a child of its own session, which hangs, to the file that is its first word. */
     private static final String FORKS =
@@ -36,11 +39,11 @@ class ExecTest {
     }
 
     private static Call briefly() {
-        return Call.within(Duration.ofSeconds(1));
+        return call(1);
     }
 
     private ProcessHandle child() throws IOException {
-        await().until(() -> Files.exists(folder.resolve("child")));
+        until(() -> Files.exists(folder.resolve("child")));
         long pid = Long.parseLong(Files.readString(folder.resolve("child")).strip());
         Optional<ProcessHandle> process = ProcessHandle.of(pid).filter(ProcessHandle::isAlive);
         return process.orElseGet(ProcessHandle::current);
@@ -54,8 +57,7 @@ class ExecTest {
     /** The JDK's helper refuses a running JVM after an update. The {@code jdk} slice repeats this on a newer JDK. */
     @Test
     void commandsAreStartedWithoutTheJdksHelper() throws HostException {
-        assertThat(new Exec().run(Call.within(Duration.ofSeconds(30)), "true").ok())
-                .isTrue();
+        assertThat(new Exec().run(call(), "true").ok()).isTrue();
         assertThat(System.getProperty("jdk.lang.Process.launchMechanism")).isIn("VFORK", "FORK");
     }
 
@@ -70,7 +72,7 @@ class ExecTest {
     @Test
     void oneThatEndsWhileAChildKeepsItsOutputOpenIsNotAwaitedAndTheChildIsEnded() throws Exception {
         String awaitsChild = "while ! [ -e \"$0\" ]; do sleep 0.01; done";
-        assertThatThrownBy(() -> shell(Call.within(Duration.ofSeconds(20)), FORKS + awaitsChild))
+        assertThatThrownBy(() -> shell(call(), FORKS + awaitsChild))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("keeping its output open");
         assertNothingIsLeft();
@@ -79,7 +81,7 @@ class ExecTest {
     @Test
     void whatItStartedForGoodStaysWhenItEndsWell() throws Exception {
         String daemon = FORKS.replace("& ", ">/dev/null 2>&1 & ");
-        assertThat(shell(Call.within(Duration.ofSeconds(20)), daemon).ok()).isTrue();
+        assertThat(shell(call(), daemon).ok()).isTrue();
         ProcessHandle child = child();
         assertThat(child).isNotEqualTo(ProcessHandle.current());
         child.destroyForcibly();
@@ -89,8 +91,7 @@ class ExecTest {
     void oneThatPrintsAGigabyteIsEndedLongBefore() throws Exception {
         Files.writeString(folder.resolve("child"), "0");
         for (String stream : List.of("1", "2")) {
-            assertThatThrownBy(() -> shell(
-                            Call.within(Duration.ofSeconds(50)), "head -c 1G /dev/zero >&" + stream + "; sleep 600"))
+            assertThatThrownBy(() -> shell(call(50), "head -c 1G /dev/zero >&" + stream + "; sleep 600"))
                     .isInstanceOf(HostException.class)
                     .hasMessageContaining("more than " + Exec.MAX_OUTPUT + " bytes");
         }
@@ -98,7 +99,7 @@ class ExecTest {
 
     @Test
     void garbageIsText() throws HostException {
-        Exec.Output output = exec.run(briefly(), "printf", "\\377\\376\\000\\200x\\n");
+        Exec.Output output = exec.run(call(), "printf", "\\377\\376\\000\\200x\\n");
         assertThat(output.ok()).isTrue();
         assertThat(output.out()).endsWith("x\n");
     }
@@ -106,15 +107,13 @@ class ExecTest {
     @Test
     void whatOneWritesTheOtherReadsHoweverMuchItIs() throws Exception {
         Exec.Output output = exec.pipe(
-                Call.within(Duration.ofSeconds(30)),
-                List.of("head", "--bytes=20M", "/dev/zero"),
-                List.of("sh", "-c", "wc -c; echo said >&2"));
+                call(), List.of("head", "--bytes=20M", "/dev/zero"), List.of("sh", "-c", "wc -c; echo said >&2"));
         assertThat(output).isEqualTo(new Exec.Output(0, (20 << 20) + "\n", "said\n"));
     }
 
     @Test
     void ofTwoTheOneThatFailsIsToldAndNothingIsLeft() throws Exception {
-        Call call = Call.within(Duration.ofSeconds(30));
+        Call call = call();
         Exec.Output first = exec.pipe(call, List.of("sh", "-c", "echo cut off >&2; exit 3"), List.of("cat"));
         assertThat(first).isEqualTo(new Exec.Output(3, "", "cut off\n"));
         Exec.Output second = exec.pipe(call, List.of("yes"), List.of("sh", "-c", "echo is full >&2; exit 4"));
@@ -140,9 +139,7 @@ class ExecTest {
     @Test
     void oneThatDoesNotReadItsInputEndsAsItLikes() throws HostException {
         String much = "x".repeat(1 << 20);
-        assertThat(exec.run(Call.within(Duration.ofSeconds(20)), List.of("true"), much)
-                        .exit())
-                .isZero();
+        assertThat(exec.run(call(), List.of("true"), much).exit()).isZero();
     }
 
     /** While it becomes another program it has no environment to be known by. */
@@ -153,7 +150,7 @@ class ExecTest {
             orphan.environment().put("SFO_STEP", "web-3/becomes");
             Process process = orphan.start();
             try {
-                assertThat(exec.endOrphans("web-3/becomes", Call.within(Duration.ofSeconds(20))))
+                assertThat(exec.endOrphans("web-3/becomes", call()))
                         .as("look %s", n)
                         .isPositive();
             } finally {
@@ -169,11 +166,9 @@ class ExecTest {
                 "sh", "-c", "n=0; while [ $n -lt 100 ]; do setsid sleep 600 & n=$((n+1)); done; exec sleep 600");
         orphan.environment().put("SFO_STEP", "web-2/forks");
         Process process = orphan.start();
-        assertThat(exec.endOrphans("web-2/forks", Call.within(Duration.ofSeconds(20))))
-                .isPositive();
+        assertThat(exec.endOrphans("web-2/forks", call())).isPositive();
         assertThat(process.isAlive()).isFalse();
-        assertThat(exec.endOrphans("web-2/forks", Call.within(Duration.ofSeconds(20))))
-                .isZero();
+        assertThat(exec.endOrphans("web-2/forks", call())).isZero();
     }
 
     @Test

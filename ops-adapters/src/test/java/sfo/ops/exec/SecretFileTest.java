@@ -1,15 +1,14 @@
 package sfo.ops.exec;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static sfo.ops.Sandbox.call;
 
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
 class SecretFileTest {
@@ -18,7 +17,7 @@ class SecretFileTest {
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void whatWouldBeReadForEverIsRefused(String making, @TempDir Path folder) throws Exception {
         Path file = folder.resolve("secret");
-        new Exec().need(Call.within(Duration.ofSeconds(20)), "sh", "-c", "umask 077; " + making + " " + file);
+        new Exec().need(call(), "sh", "-c", "umask 077; " + making + " " + file);
         assertThatThrownBy(() -> SecretFile.lines(file))
                 .hasMessage(file + ": expected a regular file of at most 64 KiB");
     }

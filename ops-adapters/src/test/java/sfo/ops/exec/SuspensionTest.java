@@ -2,7 +2,7 @@ package sfo.ops.exec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static sfo.ops.Sandbox.until;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ class SuspensionTest {
     }
 
     private void awaitResumed() {
-        await().atMost(LIMIT).until(() -> exists("resumed") && !exists("suspended") && !exists("record"));
+        until(() -> exists("resumed") && !exists("suspended") && !exists("record"));
     }
 
     @Test
@@ -88,7 +88,7 @@ class SuspensionTest {
     void resumesWhatTakesEffectAfterTheDeadline(String guardsFate) throws Exception {
         assertThatThrownBy(() -> run(guardsFate + SLOW + SUSPEND, RESUME, Duration.ofSeconds(1)))
                 .isInstanceOf(Suspension.NotSuspended.class);
-        await().atMost(LIMIT).until(() -> exists("blocked"));
+        until(() -> exists("blocked"));
         Files.delete(directory.resolve("blocked"));
         awaitResumed();
     }
@@ -133,7 +133,7 @@ class SuspensionTest {
 
     private Process suspendingAgent() throws Exception {
         Process agent = AgentProcess.start(Suspending.class, directory);
-        await().atMost(LIMIT).until(() -> exists("suspended"));
+        until(() -> exists("suspended"));
         return agent;
     }
 
@@ -142,7 +142,7 @@ class SuspensionTest {
 
         public static void main(String[] args) throws HostException {
             suspension(Path.of(args[0])).during(commands(SUSPEND, RESUME, NEVER), Call.within(LIMIT), () -> {
-                await().atMost(LIMIT).until(() -> false);
+                until(() -> false);
                 return "not killed";
             });
         }

@@ -2,7 +2,8 @@ package sfo.ops.exec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static sfo.ops.Sandbox.call;
+import static sfo.ops.Sandbox.until;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +32,7 @@ class UninterruptedCommandsTest {
     }
 
     private void awaitFile(String name) {
-        await().atMost(LIMIT).until(() -> Files.exists(directory.resolve(name)));
+        until(() -> Files.exists(directory.resolve(name)));
     }
 
     @ParameterizedTest
@@ -86,8 +87,7 @@ class UninterruptedCommandsTest {
 
         Exec next = running("test -e finished", directory);
         String name = directory.toString();
-        assertThatThrownBy(() -> next.endOrphans(name, Call.within(Duration.ofSeconds(1))))
-                .isInstanceOf(HostException.class);
+        assertThatThrownBy(() -> next.endOrphans(name, call(1))).isInstanceOf(HostException.class);
         assertThatThrownBy(() -> next.run(Call.within(Duration.ZERO), "e2fsck", "-p", name))
                 .isInstanceOf(HostException.class);
 

@@ -1,12 +1,9 @@
 package sfo.ops.iscsi;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static sfo.ops.share.GroupHostLab.ADDRESS;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static sfo.ops.share.ServerHost.ADDRESS;
 
-import java.io.InputStream;
-import java.io.RandomAccessFile;
-import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,16 +14,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.Adapter;
@@ -34,8 +23,7 @@ import sfo.ops.api.AdapterContract;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.server.GroupServers;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
@@ -49,43 +37,19 @@ import sfo.protocol.plan.Resource.IscsiServer;
 import sfo.testing.HostTest;
 
 /** The group's tgtd in a group host, with libiscsi's and QEMU's initiators on the other end of the wire. */
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock("group hosts")
 @HostTest
 class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
-    private static final long BYTES = 16L << 20;
     private static final String ME = "iqn.2024-07.internal.example:me";
     private static final String SECRET = "hunter-two-and-more";
     private static final String OTHER = "iqn.2024-07.internal.example:other";
 
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path dir;
+    private final ServerHost host = new ServerHost(this, "tgtd", "iscsi-inq", "iscsi-ls", "qemu-io");
 
-    @SuppressWarnings("NullAway.Init")
-    private GroupHostLab lab;
-
-    @SuppressWarnings("NullAway.Init")
-    private IscsiServer served;
-
-    @BeforeAll
-    static void host() {
-        GroupHostLab.assumeHost("tgtd", "iscsi-inq", "iscsi-ls", "qemu-io");
-    }
-
-    @BeforeEach
-    void lab() throws Exception {
-        lab = new GroupHostLab("iscsi");
-        served = server(target("vm", 1, 2), target("db", 2, 1));
-    }
-
-    @AfterEach
-    void away() throws Exception {
-        lab.close();
-    }
+    private IscsiServerAdapter adapter = adapter("a");
+    private final IscsiServer served = server(host.target("vm", 1, 2), host.target("db", 2, 1));
 
     private IscsiServerAdapter adapter(String agent) {
-        return new IscsiServerAdapter(new GroupServers(lab.exec, dir.resolve(agent)));
+        return new IscsiServerAdapter(host.servers(agent));
     }
 
     private AnsweringTargetsAdapter asking() {
@@ -93,31 +57,11 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     private IscsiServer server(IscsiTarget... targets) {
-        return new IscsiServer(
-                lab.group, List.of(targets), Map.of("tank", dir.resolve("vol").toString()));
+        return host.iscsiServer(targets);
     }
 
     private AnsweringTargets question(IscsiTarget... targets) {
-        return new AnsweringTargets(lab.group, List.of(targets), ADDRESS);
-    }
-
-    private IscsiTarget target(String name, int id, int disks) throws Exception {
-        return target(name, id, disks, List.of(), List.of());
-    }
-
-    /** With its files. */
-    private IscsiTarget target(String name, int id, int disks, List<String> initiators, List<String> clients)
-            throws Exception {
-        List<Lun> luns = IntStream.rangeClosed(1, disks)
-                .mapToObj(n -> new Lun(n, "tank", "luns/" + name + "-" + n, BYTES, "5e71a1" + id + "x" + n))
-                .toList();
-        Files.createDirectories(dir.resolve("vol/luns"));
-        for (Lun lun : luns) {
-            try (RandomAccessFile file = new RandomAccessFile(file(lun).toFile(), "rw")) {
-                file.setLength(BYTES);
-            }
-        }
-        return new IscsiTarget(name, IscsiTarget.iqn("g1", name), id, luns, initiators, clients);
+        return new AnsweringTargets(host.group, List.of(targets), ADDRESS);
     }
 
     private Path file(Lun lun) {
@@ -128,55 +72,41 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
         return "iscsi://" + ADDRESS + "/" + target.iqn() + "/" + lun;
     }
 
-    /** What QEMU's initiator says to one command. */
-    private Exec.Output io(String as, IscsiTarget target, int lun, String command) throws Exception {
-        String image = "driver=raw,file.driver=iscsi,file.transport=tcp,file.portal=" + ADDRESS + ",file.target="
-                + target.iqn() + ",file.lun=" + lun + ",file.timeout=3,file.initiator-name=" + as;
-        return lab.client("qemu-io", "--image-opts", image, "-c", command);
-    }
-
     @Test
     void disksAnswerInsideBeforeTheInterfaceOpensAndInitiatorsOutsideAfter() throws Exception {
-        IscsiTarget vm = target("vm", 1, 2);
-        IscsiTarget db = target("db", 2, 1);
-        IscsiServerAdapter adapter = adapter("a");
-        long start = System.nanoTime();
+        IscsiTarget vm = host.target("vm", 1, 2);
+        IscsiTarget db = host.target("db", 2, 1);
         adapter.apply(server(vm, db), call());
-        long applied = System.nanoTime();
         AnsweringTargetsAdapter asking = asking();
         asking.apply(question(vm, db), call());
-        System.out.printf(
-                "iscsi: serving after %d ms, asked in %d ms%n", ms(start, applied), ms(applied, System.nanoTime()));
-        assertThat(asking.holds(question(vm, db), asking.inspect(question(vm, db), call())))
-                .isTrue();
+        assertThat(holds(asking, question(vm, db))).isTrue();
 
-        lab.open();
-        Exec.Output seen = lab.client("iscsi-ls", "-s", "-i", ME, "iscsi://" + ADDRESS + "/");
+        host.open();
+        Exec.Output seen = host.client("iscsi-ls", "-s", "-i", ME, "iscsi://" + ADDRESS + "/");
         assertThat(seen.out()).contains(vm.iqn(), db.iqn());
-        assertThat(lab.client("iscsi-inq", "-i", ME, "-e", "1", "-c", "128", url(vm, 2))
+        assertThat(host.client("iscsi-inq", "-i", ME, "-e", "1", "-c", "128", url(vm, 2))
                         .out())
                 .contains(vm.luns().get(1).serial());
-        assertThat(io(ME, vm, 2, "write -P 7 8k 4k").out()).contains("wrote 4096/4096");
+        assertThat(host.io(ME, vm, 2, "write -P 7 8k 4k").out()).contains("wrote 4096/4096");
         assertThat(Files.readAllBytes(file(vm.luns().get(1)))[10_000]).isEqualTo((byte) 7);
         assertThat(Files.readAllBytes(file(vm.luns().get(0)))).containsOnly(0);
     }
 
     @Test
     void getsMoreTimeForEachLun() throws Exception {
-        IscsiServer many = server(target("vm", 1, 20));
-        IscsiServerAdapter adapter = adapter("a");
+        IscsiServer many = server(host.target("vm", 1, 20));
         adapter.apply(many, Call.within(Duration.ZERO));
-        assertThat(adapter.holds(many, adapter.inspect(many, call()))).isTrue();
+        assertThat(holds(adapter, many)).isTrue();
     }
 
     @Test
     void opensALunForSynchronousWrites() throws Exception {
-        IscsiTarget vm = target("vm", 1, 1);
+        IscsiTarget vm = host.target("vm", 1, 1);
         adapter("a").apply(server(vm), call());
-        lab.open();
+        host.open();
         String path = file(vm.luns().get(0)).toRealPath().toString();
         List<String> flags = new ArrayList<>();
-        for (String pid : lab.processes()) {
+        for (String pid : host.processes()) {
             try (Stream<Path> files = Files.list(Path.of("/proc", pid, "fd"))) {
                 for (Path fd : files.toList()) {
                     if (Files.isSymbolicLink(fd)
@@ -197,9 +127,9 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     @ParameterizedTest
     @ValueSource(ints = {Reserver.WRITE_EXCLUSIVE, Reserver.EXCLUSIVE_ACCESS})
     void warnsOfARegistrationAndStillVerifiesTheReservedLun(int type) throws Exception {
-        IscsiTarget vm = target("vm", 1, 1);
+        IscsiTarget vm = host.target("vm", 1, 1);
         adapter("a").apply(server(vm), call());
-        lab.open();
+        host.open();
         FailoverInterface address = new FailoverInterface(
                 "fo0",
                 List.of(Cidr.parse(ADDRESS + "/24")),
@@ -208,32 +138,31 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
                 List.of(),
                 Map.of());
         GroupDefinition group = new GroupDefinition(
-                        lab.group, 1, "a", List.of("a", "b"), List.of(address), List.of(), List.of())
+                        host.group, 1, "a", List.of("a", "b"), List.of(address), List.of(), List.of())
                 .withTargets(List.of(vm));
         assertThat(ReservationFindings.of(group, (name, volume) -> dir.resolve("vol"), call()))
                 .isEmpty();
 
-        new Reserver(lab, ME, vm.iqn()).reserve(type);
+        new Reserver(host, ME, vm.iqn()).reserve(type);
 
         assertThat(ReservationFindings.of(group, (name, volume) -> dir.resolve("vol"), call()))
                 .extracting(Reason::code)
                 .containsExactly("RESERVATIONS-NOT-KEPT");
-        assertThat(asking().holds(question(vm), asking().inspect(question(vm), call())))
-                .isTrue();
+        assertThat(holds(asking(), question(vm))).isTrue();
     }
 
     @Test
     void zeroesWithFewWrites() throws Exception {
-        IscsiTarget vm = target("vm", 1, 1);
+        IscsiTarget vm = host.target("vm", 1, 1);
         adapter("a").apply(server(vm), call());
-        lab.open();
-        assertThat(io(ME, vm, 1, "write -P 7 0 16M").ok()).isTrue();
+        host.open();
+        assertThat(host.io(ME, vm, 1, "write -P 7 0 16M").ok()).isTrue();
         long before = writeCalls();
 
-        assertThat(io(ME, vm, 1, "write -z 512 15M").ok()).isTrue();
+        assertThat(host.io(ME, vm, 1, "write -z 512 15M").ok()).isTrue();
 
         assertThat(writeCalls() - before).as("of 30,720 blocks").isLessThan(200);
-        byte[] expected = new byte[(int) BYTES];
+        byte[] expected = new byte[(int) ServerHost.LUN_BYTES];
         Arrays.fill(expected, (byte) 7);
         Arrays.fill(expected, 512, 512 + (15 << 20), (byte) 0);
         assertThat(Arrays.mismatch(Files.readAllBytes(file(vm.luns().get(0))), expected))
@@ -241,96 +170,92 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     private long writeCalls() throws Exception {
-        String counters = Files.readString(Path.of("/proc", lab.processes().get(0), "io"));
+        String counters = Files.readString(Path.of("/proc", host.processes().get(0), "io"));
         return Long.parseLong(counters.replaceFirst("(?s).*syscw: (\\d+).*", "$1"));
     }
 
     @Test
     void whatIsNotServedAsItShouldBeFailsTheQuestionByItsName() throws Exception {
-        IscsiTarget vm = target("vm", 1, 2);
+        IscsiTarget vm = host.target("vm", 1, 2);
         adapter("a").apply(server(vm), call());
-        IscsiTarget ghost = target("ghost", 9, 1);
+        IscsiTarget ghost = host.target("ghost", 9, 1);
         Lun first = vm.luns().get(0);
-        Lun bigger = new Lun(1, "tank", first.path(), 2 * BYTES, first.serial());
-        Lun another = new Lun(2, "tank", vm.luns().get(1).path(), BYTES, "another0");
+        Lun bigger = new Lun(1, "tank", first.path(), 2 * ServerHost.LUN_BYTES, first.serial());
+        Lun another = new Lun(2, "tank", vm.luns().get(1).path(), ServerHost.LUN_BYTES, "another0");
         IscsiTarget wrong = new IscsiTarget("vm", vm.iqn(), 1, List.of(bigger, another), List.of(), List.of());
         AnsweringTargetsAdapter asking = asking();
-        assertThat(refused(() -> asking.apply(question(vm, ghost), call())))
+        assertThatThrownBy(() -> asking.apply(question(vm, ghost), call()))
+                .isInstanceOf(HostException.class)
                 .hasMessageContaining("ghost (no answer: the target does not exist or is hidden from this initiator)")
                 .hasMessageNotContaining("vm");
-        assertThat(refused(() -> asking.apply(question(wrong), call())))
+        assertThatThrownBy(() -> asking.apply(question(wrong), call()))
+                .isInstanceOf(HostException.class)
                 .hasMessageContaining("vm LUN 1 (the LUN has 16777216 bytes, expected 33554432)")
-                .hasMessageContaining("vm LUN 2 (the serial number is 5e71a11x2, expected another0)");
-        assertThat(asking.holds(question(ghost), asking.inspect(question(ghost), call())))
-                .isFalse();
+                .hasMessageContaining("vm LUN 2 (the serial number is 5e71a11f2, expected another0)");
+        assertThat(holds(asking, question(ghost))).isFalse();
     }
 
     @Test
     void onlyThoseComeInWhoMayAndEachIsAskedInsideAllTheSame() throws Exception {
-        IscsiTarget named = target("named", 1, 1, List.of(ME), List.of());
-        IscsiTarget near = target("near", 2, 1, List.of(), List.of("10.98.7.0/24"));
-        IscsiTarget far = target("far", 3, 1, List.of(), List.of("10.11.12.13"));
-        IscsiServerAdapter adapter = adapter("a");
+        IscsiTarget named = host.target("named", 1, 1, List.of(ME), List.of());
+        IscsiTarget near = host.target("near", 2, 1, List.of(), List.of("10.98.7.0/24"));
+        IscsiTarget far = host.target("far", 3, 1, List.of(), List.of("10.11.12.13"));
         adapter.apply(server(named, near, far), call());
-        asking().apply(question(named, near, far), call());
-        lab.open();
-        assertThat(io(ME, named, 1, "read 0 512").out()).contains("read 512/512");
-        assertThat(io(OTHER, named, 1, "read 0 512").out()).doesNotContain("read 512/512");
-        assertThat(io(OTHER, near, 1, "read 0 512").out()).contains("read 512/512");
-        assertThat(io(ME, far, 1, "read 0 512").out()).doesNotContain("read 512/512");
+        host.verify(named, near, far);
+        host.open();
+        assertThat(host.io(ME, named, 1, "read 0 512").out()).contains("read 512/512");
+        assertThat(host.io(OTHER, named, 1, "read 0 512").out()).doesNotContain("read 512/512");
+        assertThat(host.io(OTHER, near, 1, "read 0 512").out()).contains("read 512/512");
+        assertThat(host.io(ME, far, 1, "read 0 512").out()).doesNotContain("read 512/512");
     }
 
     @Test
     void targetsChangeWithoutABreakForInitiatorsOfOthers() throws Exception {
-        IscsiTarget one = target("one", 1, 1);
-        IscsiTarget two = target("two", 2, 1);
-        IscsiServerAdapter adapter = adapter("a");
+        IscsiTarget one = host.target("one", 1, 1);
+        IscsiTarget two = host.target("two", 2, 1);
         IscsiServer before = server(one, two);
         adapter.apply(before, call());
-        List<String> processes = lab.processes();
-        lab.open();
-        try (Session session = new Session(one)) {
+        List<String> processes = host.processes();
+        host.open();
+        try (var session = host.openImage(url(one, 1))) {
             assertThat(session.ask("write -P 1 0 4k")).contains("wrote 4096/4096");
-            IscsiTarget more = target("one", 1, 2);
-            IscsiTarget three = target("three", 3, 1);
+            IscsiTarget more = host.target("one", 1, 2);
+            IscsiTarget three = host.target("three", 3, 1);
             IscsiServer after = server(more, three);
             Facts was = adapter.inspect(before, call());
-            long start = System.nanoTime();
             adapter.apply(after, call());
-            System.out.printf("iscsi: changed in place in %d ms%n", ms(start, System.nanoTime()));
-            assertThat(adapter.holds(after, adapter.inspect(after, call()))).isTrue();
-            assertThat(adapter.holds(before, adapter.inspect(before, call()))).isFalse();
+            assertThat(holds(adapter, after)).isTrue();
+            assertThat(holds(adapter, before)).isFalse();
             assertThat(session.ask("read -P 1 0 4k")).contains("read 4096/4096").doesNotContain("verification failed");
-            assertThat(io(ME, more, 2, "read 0 512").out()).contains("read 512/512");
-            assertThat(io(ME, three, 1, "read 0 512").out()).contains("read 512/512");
-            assertThat(io(ME, two, 1, "read 0 512").out()).doesNotContain("read 512/512");
+            assertThat(host.io(ME, more, 2, "read 0 512").out()).contains("read 512/512");
+            assertThat(host.io(ME, three, 1, "read 0 512").out()).contains("read 512/512");
+            assertThat(host.io(ME, two, 1, "read 0 512").out()).doesNotContain("read 512/512");
 
             adapter.revert(after, was, call());
             assertThat(adapter.inspect(before, call())).isEqualTo(was);
             assertThat(session.ask("read -P 1 0 4k")).contains("read 4096/4096").doesNotContain("verification failed");
         }
-        assertThat(lab.processes()).isEqualTo(processes);
+        assertThat(host.processes()).isEqualTo(processes);
     }
 
     @Test
     void anInitiatorThatMayNoLongerComeIsPutOut() throws Exception {
-        IscsiTarget open = target("one", 1, 1);
-        IscsiServerAdapter adapter = adapter("a");
+        IscsiTarget open = host.target("one", 1, 1);
         adapter.apply(server(open), call());
-        lab.open();
-        try (Session session = new Session(open)) {
+        host.open();
+        try (var session = host.openImage(url(open, 1))) {
             assertThat(session.ask("read 0 512")).contains("read 512/512");
             assertThat(logins()).hasSize(1);
-            IscsiTarget limited = target("one", 1, 1, List.of(OTHER), List.of());
+            IscsiTarget limited = host.target("one", 1, 1, List.of(OTHER), List.of());
             adapter.apply(server(limited), call());
             assertThat(logins()).isEmpty();
-            assertThat(io(OTHER, limited, 1, "read 0 512").out()).contains("read 512/512");
+            assertThat(host.io(OTHER, limited, 1, "read 0 512").out()).contains("read 512/512");
         }
     }
 
     /** What libiscsi's initiator says, as that CHAP user. */
     private Exec.Output as(String login, IscsiTarget target) throws Exception {
-        return lab.client("iscsi-inq", "-i", ME, url(target, 1).replace("//", "//" + login));
+        return host.client("iscsi-inq", "-i", ME, url(target, 1).replace("//", "//" + login));
     }
 
     private IscsiTarget withUser(IscsiTarget target, String user, String secret) throws Exception {
@@ -343,29 +268,29 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
 
     @Test
     void initiatorsWithoutTheSecretAreRefusedOnBothSides() throws Exception {
-        IscsiTarget open = target("db", 2, 1);
-        IscsiTarget vm = withUser(target("vm", 1, 1), "esx-1", SECRET);
+        IscsiTarget open = host.target("db", 2, 1);
+        IscsiTarget vm = withUser(host.target("vm", 1, 1), "esx-1", SECRET);
         for (String appliance : List.of("a", "b")) {
-            IscsiServerAdapter adapter = adapter(appliance);
+            adapter = adapter(appliance);
             adapter.apply(server(vm, open), call());
             Facts facts = adapter.inspect(server(vm, open), call());
             assertThat(adapter.holds(server(vm, open), facts)).isTrue();
             assertThat(facts.toString()).contains("esx-1").doesNotContain(SECRET);
-            asking().apply(question(vm, open), call());
-            lab.open();
+            host.verify(vm, open);
+            host.open();
             assertThat(as("", vm).ok()).isFalse();
             assertThat(as("esx-1%wrong-secret-12@", vm).ok()).isFalse();
             assertThat(as("other%" + SECRET + "@", vm).ok()).isFalse();
             assertThat(as("esx-1%" + SECRET + "@", vm).out()).contains("SFO");
             assertThat(as("", open).out()).contains("SFO");
-            assertThat(io(ME, vm, 1, "read 0 512").out()).doesNotContain("read 512/512");
+            assertThat(host.io(ME, vm, 1, "read 0 512").out()).doesNotContain("read 512/512");
             String image = "driver=raw,file.driver=iscsi,file.transport=tcp,file.portal=" + ADDRESS + ",file.target="
                     + vm.iqn() + ",file.lun=1,file.user=esx-1,file.password-secret=chap";
             String object = "secret,id=chap,data=" + SECRET;
-            assertThat(lab.client("qemu-io", "--object", object, "--image-opts", image, "-c", "write 0 512")
+            assertThat(host.client("qemu-io", "--object", object, "--image-opts", image, "-c", "write 0 512")
                             .out())
                     .contains("wrote 512/512");
-            for (String process : lab.processes()) {
+            for (String process : host.processes()) {
                 assertThat(Files.readString(Path.of("/proc", process, "cmdline")))
                         .doesNotContain(SECRET);
             }
@@ -377,11 +302,10 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
 
     @Test
     void whoeverHasTheFormerSecretIsPutOutAndAFailureGivesItBack() throws Exception {
-        IscsiTarget open = target("vm", 1, 1);
-        IscsiServerAdapter adapter = adapter("a");
+        IscsiTarget open = host.target("vm", 1, 1);
         adapter.apply(server(open), call());
-        lab.open();
-        try (Session session = new Session(open)) {
+        host.open();
+        try (var session = host.openImage(url(open, 1))) {
             assertThat(session.ask("read 0 512")).contains("read 512/512");
             IscsiTarget first = withUser(open, "esx-1", SECRET);
             adapter.apply(server(first), call());
@@ -397,11 +321,12 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
         }
         Files.delete(dir.resolve("vol/.sfo/chap/esx-1"));
         adapter.revert(server(open), Facts.NOTHING, call());
-        assertThat(refused(() -> adapter.apply(server(withUserOnly(open, "esx-1")), call())))
+        assertThatThrownBy(() -> adapter.apply(server(withUserOnly(open, "esx-1")), call()))
+                .isInstanceOf(HostException.class)
                 .hasMessageContaining("the secret of CHAP user esx-1 was not found");
     }
 
-    private static IscsiTarget withUserOnly(IscsiTarget t, String user) {
+    static IscsiTarget withUserOnly(IscsiTarget t, String user) {
         return new IscsiTarget(t.name(), t.iqn(), t.id(), t.luns(), t.initiators(), t.clients(), Optional.of(user));
     }
 
@@ -423,34 +348,33 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
 
     @Override
     protected void takeAway() throws Exception {
-        ProcessHandle.of(Long.parseLong(lab.processes().get(0))).orElseThrow().destroyForcibly();
-        org.awaitility.Awaitility.await().until(() -> !holds());
+        ProcessHandle.of(Long.parseLong(host.processes().get(0))).orElseThrow().destroyForcibly();
+        until(() -> !holds());
     }
 
     @Test
     void appliedAgainItGoesOnAndNothingOfItIsLeftInTheEnd() throws Exception {
         apply();
-        List<String> first = lab.processes();
+        List<String> first = host.processes();
         assertThat(first).hasSize(1);
         apply();
-        assertThat(lab.processes()).isEqualTo(first);
+        assertThat(host.processes()).isEqualTo(first);
         revert(Facts.NOTHING);
-        assertThat(lab.processes()).isEmpty();
-        assertThat(dir.resolve("a/servers/" + lab.group + "/iscsi")).doesNotExist();
+        assertThat(host.processes()).isEmpty();
+        assertThat(dir.resolve("a/servers/" + host.group + "/iscsi")).doesNotExist();
         assertThat(Files.readString(Path.of("/proc/self/mounts"), StandardCharsets.ISO_8859_1))
-                .doesNotContain("sfo-" + lab.group + "-iscsi");
+                .doesNotContain("sfo-" + host.group + "-iscsi");
     }
 
     @Test
     void noEmptyDiskIsServedInThePlaceOfOneThatIsMissing() throws Exception {
-        IscsiTarget vm = target("vm", 1, 1);
+        IscsiTarget vm = host.target("vm", 1, 1);
         Path file = file(vm.luns().get(0));
-        IscsiServerAdapter adapter = adapter("a");
         adapter.apply(server(vm), call());
         Files.move(file, file.resolveSibling("elsewhere"));
-        assertThat(adapter.holds(server(vm), adapter.inspect(server(vm), call())))
-                .isFalse();
-        assertThat(refused(() -> adapter.apply(server(vm), call())))
+        assertThat(holds(adapter, server(vm))).isFalse();
+        assertThatThrownBy(() -> adapter.apply(server(vm), call()))
+                .isInstanceOf(HostException.class)
                 .hasMessageContaining(file + " does not exist")
                 .hasMessageContaining("move it back");
         assertThat(file).doesNotExist();
@@ -458,91 +382,32 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
 
     @Test
     void theServerOfAnotherGroupIsNotDisturbed() throws Exception {
-        IscsiTarget vm = target("vm", 1, 1);
+        IscsiTarget vm = host.target("vm", 1, 1);
         IscsiServerAdapter a = adapter("a");
         a.apply(server(vm), call());
-        try (GroupHostLab second = new GroupHostLab("iscsi2")) {
-            IscsiServer other = new IscsiServer(
-                    second.group,
-                    List.of(target("db", 1, 1)),
-                    Map.of("tank", dir.resolve("vol").toString()));
-            a.apply(other, call());
-            assertThat(a.holds(other, a.inspect(other, call()))).isTrue();
-            assertThat(a.holds(server(vm), a.inspect(server(vm), call()))).isTrue();
-            a.revert(other, Facts.NOTHING, call());
-            assertThat(a.holds(server(vm), a.inspect(server(vm), call()))).isTrue();
-        }
+        ServerHost second = new ServerHost("2", this);
+        IscsiServer other = second.iscsiServer(second.target("db", 1, 1));
+        a.apply(other, call());
+        assertThat(holds(a, other)).isTrue();
+        assertThat(holds(a, server(vm))).isTrue();
+        a.revert(other, Facts.NOTHING, call());
+        assertThat(holds(a, server(vm))).isTrue();
     }
 
     @Test
     void aHundredDisksAreOneProcess() throws Exception {
         IscsiTarget[] many = new IscsiTarget[20];
         for (int i = 0; i < many.length; i++) {
-            many[i] = target("many" + i, i + 1, 5);
+            many[i] = host.target("many" + i, i + 1, 5);
         }
-        IscsiServerAdapter adapter = adapter("a");
-        long start = System.nanoTime();
         adapter.apply(server(many), call());
-        long applied = System.nanoTime();
-        asking().apply(question(many), call());
-        System.out.printf(
-                "iscsi: 100 disks served after %d ms, asked in %d ms%n",
-                ms(start, applied), ms(applied, System.nanoTime()));
-        assertThat(adapter.holds(server(many), adapter.inspect(server(many), call())))
-                .isTrue();
-        assertThat(lab.processes()).hasSize(1);
+        host.verify(many);
+        assertThat(holds(adapter, server(many))).isTrue();
+        assertThat(host.processes()).hasSize(1);
     }
 
     private List<ServedTarget.Login> logins() throws HostException {
-        TgtControl control = new TgtControl(dir.resolve("a/servers/" + lab.group + "/iscsi/control.0"));
+        TgtControl control = new TgtControl(dir.resolve("a/servers/" + host.group + "/iscsi/control.0"));
         return ServedTarget.logins(control.targets(call()));
-    }
-
-    private static long ms(long from, long to) {
-        return (to - from) / 1_000_000;
-    }
-
-    private static Throwable refused(ThrowingCallable act) {
-        return catchThrowableOfType(HostException.class, act);
-    }
-
-    /** QEMU's initiator with a session that stays. */
-    private final class Session implements AutoCloseable {
-        private static final String PROMPT = "qemu-io> ";
-
-        private final Process process;
-
-        Session(IscsiTarget target) throws Exception {
-            process = new ProcessBuilder(lab.atClient("qemu-io", "-f", "raw", url(target, 1)))
-                    .redirectErrorStream(true)
-                    .start();
-            answer();
-        }
-
-        String ask(String command) throws Exception {
-            Writer in = process.outputWriter(StandardCharsets.UTF_8);
-            in.write(command + "\n");
-            in.flush();
-            return answer();
-        }
-
-        private String answer() throws Exception {
-            InputStream out = process.getInputStream();
-            StringBuilder said = new StringBuilder();
-            while (!said.toString().endsWith(PROMPT)) {
-                int next = out.read();
-                if (next < 0) {
-                    throw new AssertionError("qemu-io ended: " + said);
-                }
-                said.append((char) next);
-            }
-            return said.toString();
-        }
-
-        @Override
-        public void close() {
-            process.descendants().forEach(ProcessHandle::destroyForcibly);
-            process.destroyForcibly();
-        }
     }
 }

@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.jna.NativeLibrary;
 import com.sun.jna.Pointer;
+import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 
 /** An initiator that takes a persistent reservation through libiscsi, without asking for it to survive a power loss. */
 final class Reserver {
@@ -18,12 +19,12 @@ final class Reserver {
     private static final long KEY = 0xabc;
 
     private final NativeLibrary library = NativeLibrary.getInstance("iscsi");
-    private final GroupHostLab lab;
+    private final ServerHost host;
     private final String name;
     private final String target;
 
-    Reserver(GroupHostLab lab, String name, String target) {
-        this.lab = lab;
+    Reserver(ServerHost host, String name, String target) {
+        this.host = host;
         this.name = name;
         this.target = target;
     }
@@ -47,8 +48,8 @@ final class Reserver {
         call("iscsi_set_isid_random", session, 0x4242, 0);
         call("iscsi_set_targetname", session, target);
         call("iscsi_set_session_type", session, 2);
-        int result = lab.clientNetwork()
-                .call(() -> call("iscsi_full_connect_sync", session, GroupHostLab.ADDRESS, 1), GroupHostLab.call(30));
+        int result =
+                host.client.call(() -> call("iscsi_full_connect_sync", session, ServerHost.ADDRESS, 1), Sandbox.call());
         assertThat(result).as("login").isZero();
         return session;
     }

@@ -2,35 +2,27 @@ package sfo.ops.linux;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static sfo.ops.Sandbox.call;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import sfo.ops.Samples;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
-import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.control.Views.FoundView;
 import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.model.Volume;
-import sfo.testing.HostTest;
-import sfo.testing.KernelSupport;
 import sfo.testing.Scripts;
 
 /** On what DRBD 9.22's utilities and zfs-fuse print; the btrfs is a real one. */
 @Timeout(180)
-@ResourceLock("mounts")
 class StorageScannerTest {
     private static final String RESOURCES = """
             'drbdadm sh-resources') printf 'web-1\\nweb-2\\nweb-3\\nweb-4\\nweb-5\\n' ;;
@@ -53,15 +45,10 @@ class StorageScannerTest {
     private static final String POOLS = "'zpool list'*) printf 'tank\\t1.50G\\tONLINE\\n' ;;\n";
 
     private final Exec exec = new Exec();
-    private final AtomicInteger commands = new AtomicInteger();
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
     Path folder;
-
-    private static Call call() {
-        return Call.within(Duration.ofSeconds(20));
-    }
 
     /** @param cases how a shell answers, by all words of a command */
     private List<StorageView> found(String cases, Call call) throws IOException {
@@ -113,8 +100,7 @@ class StorageScannerTest {
 
     @Test
     void oneThatHangsSaysSoAndHidesNoOther() throws Exception {
-        List<StorageView> found =
-                found("'drbdadm sh-resources') sleep 1000 ;;\n" + POOLS, Call.within(Duration.ofSeconds(3)));
+        List<StorageView> found = found("'drbdadm sh-resources') sleep 1000 ;;\n" + POOLS, call(3));
         // which of them says so depends on how long the machine takes to end it
         assertThat(of("drbd:", found).trouble())
                 .containsPattern("timed out while running .*drbdadm sh-resources|timed out.* grep drbd");
@@ -139,79 +125,12 @@ class StorageScannerTest {
 
     @Test
     void mirrorsAreFoundByTheirRecords() throws Exception {
-        Volume volume = new Volume(
-                "tank", 16 << 20, Volume.FileSystem.XFS, Volume.Mode.SYNCHRONOUS, Volume.LinkLoss.SOLO, 7900, Map.of());
+        Volume volume = Samples.volume("tank", 16 << 20, Volume.FileSystem.XFS);
         Path records = folder.resolve("mirrors").resolve("g1");
         new RecordFile("g1", "tank", records).save(MirrorRecord.fresh("g1", volume));
         assertThat(of("mirror:", found("", call())).found())
                 .containsExactly(new FoundView("mirror:g1/tank", 16 << 20, "xfs", "idle, new", ""));
         Files.writeString(records.resolve("tank.json"), "{");
         assertThat(of("mirror:", found("", call())).trouble()).contains("the record of volume tank");
-    }
-
-    @Test
-    @HostTest
-    void subvolumesAreFoundWhereTheyAreMountedAndSnapshotsAreNot() throws Exception {
-        assumeTrue("root".equals(System.getProperty("user.name")), "needs root to mount");
-        assumeTrue(Exec.find("mkfs.btrfs").isPresent(), "needs btrfs-progs");
-        KernelSupport.assume(Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "btrfs");
-        Path image = folder.resolve("img");
-        try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
-            file.setLength(256 << 20);
-        }
-        Path pool = Files.createDirectory(folder.resolve("pool"));
-        Path home = Files.createDirectory(folder.resolve("home"));
-        exec.need(call(), "mkfs.btrfs", "-q", image.toString());
-        exec.need(call(), "mount", "-o", "loop", image.toString(), pool.toString());
-        try {
-            Files.createDirectory(pool.resolve("plain"));
-            for (String each : List.of("@home", "plain/vm", "@home/bob", "line\nfeed", "@home/bob/inner")) {
-                exec.need(
-                        call(),
-                        "btrfs",
-                        "subvolume",
-                        "create",
-                        pool.resolve(each).toString());
-            }
-            String kept = pool.resolve("vm.kept-1").toString();
-            exec.need(
-                    call(),
-                    "btrfs",
-                    "subvolume",
-                    "snapshot",
-                    "-r",
-                    pool.resolve("plain/vm").toString(),
-                    kept);
-            assertThat(subvolumes(pool)).containsExactly("/pool/@home", "/pool/plain/vm");
-
-            Mounts.unmount(exec, pool, call());
-            exec.need(call(), "mount", "-o", "loop,subvol=@home", image.toString(), home.toString());
-            assertThat(subvolumes(home)).containsExactly("/home/bob");
-
-            int forOne = commands.getAndSet(0);
-            String many = "seq -f \"$0/user-%g\" 1000 | xargs -n 1 btrfs -q subvolume create";
-            exec.need(Call.within(Duration.ofMinutes(2)), "sh", "-c", many, home.toString());
-            assertThat(subvolumes(home)).hasSize(1001);
-            assertThat(commands).as("commands, however many there are").hasValueLessThanOrEqualTo(forOne);
-        } finally {
-            Mounts.unmount(exec, home, call());
-            Mounts.unmount(exec, pool, call());
-        }
-    }
-
-    /** Below the test's folder: the host may have others. */
-    private List<String> subvolumes(Path point) {
-        Exec counted = new Exec(argv -> {
-            commands.incrementAndGet();
-            return argv;
-        });
-        List<StorageView> found = new StorageScanner(counted, folder).list(Volume.SUBVOLUME::equals, call());
-        assertThat(found).extracting(StorageView::trouble).containsExactly("");
-        return found.get(0).found().stream()
-                .map(one -> one.name().substring(Volume.SUBVOLUME.length()))
-                .filter(name -> name.startsWith(point.toString()))
-                .map(name -> name.substring(folder.toString().length()))
-                .sorted()
-                .toList();
     }
 }

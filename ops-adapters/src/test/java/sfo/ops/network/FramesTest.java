@@ -11,37 +11,37 @@ import org.junit.jupiter.api.Test;
 
 class FramesTest {
     private static final byte[] MAC = HexFormat.of().parseHex("027700000100");
-    private static final InetAddress V4 = Lan.address("10.77.0.100");
-    private static final InetAddress V6 = Lan.address("fd77::100");
+    private static final InetAddress V4 = TestNetwork.address("10.77.0.100");
+    private static final InetAddress V6 = TestNetwork.address("fd77::100");
 
     @Test
     void anArpProbeIsByteForByteWhatRfc5227Says() {
-        assertThat(HexFormat.of().formatHex(Frames.question(MAC, Lan.address("0.0.0.0"), V4)))
+        assertThat(HexFormat.of().formatHex(Frames.question(MAC, TestNetwork.address("0.0.0.0"), V4)))
                 .isEqualTo("ffffffffffff" + "027700000100" + "0806" + "0001" + "0800" + "06" + "04" + "0001"
                         + "027700000100" + "00000000" + "000000000000" + "0a4d0064");
     }
 
     @Test
     void aSolicitationGoesToTheSolicitedNodesGroupWithHopLimit255() {
-        byte[] frame = Frames.question(MAC, Lan.address("::"), V6);
+        byte[] frame = Frames.question(MAC, TestNetwork.address("::"), V6);
         assertThat(HexFormat.of().formatHex(frame, 0, 12)).isEqualTo("3333ff000100" + "027700000100");
         assertThat(frame[14 + 7] & 0xff).isEqualTo(255);
         assertThat(HexFormat.of().formatHex(frame, 38, 54)).isEqualTo("ff0200000000000000000001ff000100");
         assertThat(frame)
                 .as("a probe carries no link-layer option (RFC 4861, 7.1.1)")
                 .hasSize(14 + 40 + 24);
-        assertThat(Frames.question(MAC, Lan.address("fe80::1"), V6)).hasSize(14 + 40 + 32);
+        assertThat(Frames.question(MAC, TestNetwork.address("fe80::1"), V6)).hasSize(14 + 40 + 32);
     }
 
     @Test
     void checksumsOfWhatWeSendAddUpToZero() {
         for (byte[] frame :
-                List.of(Frames.question(MAC, Lan.address("fe80::1"), V6), Frames.announcement(MAC, V6)[0])) {
+                List.of(Frames.question(MAC, TestNetwork.address("fe80::1"), V6), Frames.announcement(MAC, V6)[0])) {
             assertThat(sumWithPseudoHeader(frame, 14, 58)).isZero();
         }
-        byte[] segment6 = Frames.segment(V6, 445, Lan.address("fd77::13"), 40000);
+        byte[] segment6 = Frames.segment(V6, 445, TestNetwork.address("fd77::13"), 40000);
         assertThat(sumWithPseudoHeader(segment6, 0, 6)).isZero();
-        byte[] segment4 = Frames.segment(V4, 445, Lan.address("10.77.0.13"), 40000);
+        byte[] segment4 = Frames.segment(V4, 445, TestNetwork.address("10.77.0.13"), 40000);
         assertThat(Frames.checksum(Arrays.copyOf(segment4, 20), 0)).isZero();
         byte[] tcp = Arrays.copyOfRange(segment4, 20, 40);
         int pseudo = 0x0a4d + 0x0064 + 0x0a4d + 0x000d + 6 + 20;
@@ -73,7 +73,8 @@ class FramesTest {
     void unrelatedAndTruncatedFramesHaveNoOwner() {
         assertThat(Frames.owner(new byte[10])).isEqualTo(Optional.empty());
         assertThat(Frames.owner(new byte[80])).isEmpty();
-        assertThat(Frames.owner(Frames.question(MAC, Lan.address("::"), V6))).isEmpty();
+        assertThat(Frames.owner(Frames.question(MAC, TestNetwork.address("::"), V6)))
+                .isEmpty();
     }
 
     @Test
@@ -90,6 +91,6 @@ class FramesTest {
 
     @Test
     void linkLocalAddressesFollowTheMac() {
-        assertThat(Addresses.linkLocal(MAC)).isEqualTo(Lan.address("fe80::77:ff:fe00:100"));
+        assertThat(Addresses.linkLocal(MAC)).isEqualTo(TestNetwork.address("fe80::77:ff:fe00:100"));
     }
 }

@@ -2,6 +2,9 @@ package sfo.ops.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static sfo.ops.network.TestNetwork.V4;
+import static sfo.ops.network.TestNetwork.V6;
+import static sfo.ops.network.TestNetwork.usual;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -12,25 +15,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.Sandbox;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.exec.Exec;
 import sfo.protocol.control.Views.NicView;
-import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Nic;
-import sfo.protocol.plan.Facts;
-import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Resource.ClosedInterface;
 import sfo.protocol.plan.Resource.FreeAddress;
 import sfo.protocol.plan.Resource.GroupHost;
@@ -39,71 +36,40 @@ import sfo.protocol.plan.Resource.OpenInterface;
 import sfo.testing.HostTest;
 
 /** An appliance as a client of its own failover addresses. */
-@Timeout(60)
-@ResourceLock("lan")
 @HostTest
-class HostLinkTest {
-    private static final Namespace A = Namespace.named(Lan.A);
-    private static final Namespace B = Namespace.named(Lan.B);
-    private static final String LINK = HostLink.name(Lan.A, "fo0");
-    private static final OpenInterface OPEN = new OpenInterface(Lan.A, Lan.usual(), "a", List.of());
-    private static final GroupDefinition GROUP = new GroupDefinition(
-            Lan.A, 1, "a", List.of("a", "b"), List.of(Lan.usual()), List.of(), List.of(), Optional.of(new Lease(60)));
+class HostLinkTest extends Sandbox {
     private static final int PORT = 4450;
 
-    private Lan lan;
+    private final TestNetwork lan = new TestNetwork(this);
+    private final String linkName = HostLink.name(lan.groupA, "fo0");
+    private final OpenInterface openStep = new OpenInterface(lan.groupA, usual(), "a", List.of());
+    private final GroupDefinition leasedGroup = new GroupDefinition(
+            lan.groupA, 1, "a", List.of("a", "b"), List.of(usual()), List.of(), List.of(), Optional.of(new Lease(60)));
 
     @BeforeEach
     void up() throws Exception {
-        lan = new Lan();
-        for (Namespace host : List.of(A, B)) {
-            Sysctls.write(host, "all", Map.of("ipv4/rp_filter", "1"), Lan.call());
+        for (Namespace host : List.of(lan.a, lan.b)) {
+            Sysctls.write(host, "all", Map.of("ipv4/rp_filter", "1"), call());
         }
-    }
-
-    @AfterEach
-    void down() throws Exception {
-        if (lan != null) {
-            lan.close();
-        }
-    }
-
-    private <R extends Resource> void apply(String appliance, R resource) throws HostException {
-        lan.adapter(appliance, resource).apply(resource, Lan.call());
-    }
-
-    private <R extends Resource> void revert(String appliance, R resource) throws HostException {
-        lan.adapter(appliance, resource).revert(resource, Facts.NOTHING, Lan.call());
-    }
-
-    private void open(String appliance, FailoverInterface definition, String... connections) throws HostException {
-        String group = Lan.name(appliance);
-        apply(appliance, new GroupHost(group));
-        apply(appliance, new ClosedInterface(group, definition, appliance));
-        apply(appliance, new OpenInterface(group, definition, appliance, List.of(connections)));
-    }
-
-    private void act(Namespace where, String... lines) throws HostException {
-        lan.ip.act(where, List.of(lines), Lan.call());
     }
 
     private void keep() throws HostException {
-        lan.adapter("a", OPEN).keep(OPEN, Lan.call());
+        lan.adapter("a", openStep).keep(openStep, call());
     }
 
     private static ServerSocketChannel listen(String group) throws HostException {
-        return Namespace.of(group).call(() -> ServerSocketChannel.open().bind(new InetSocketAddress(PORT)), Lan.call());
+        return Namespace.of(group).call(() -> ServerSocketChannel.open().bind(new InetSocketAddress(PORT)), call());
     }
 
     private static Socket connect(Namespace from, String address, int millis) throws HostException {
         return from.call(
                 () -> {
                     Socket socket = new Socket();
-                    socket.connect(new InetSocketAddress(Lan.address(address), PORT), millis);
+                    socket.connect(new InetSocketAddress(TestNetwork.address(address), PORT), millis);
                     socket.setSoTimeout(10_000);
                     return socket;
                 },
-                Lan.call());
+                call());
     }
 
     /** The client's address as a server of the group sees it. */
@@ -116,54 +82,52 @@ class HostLinkTest {
         }
     }
 
-    private static void assertReachable() throws Exception {
-        assertThat(seenBy(Lan.A, A, Lan.V4)).isEqualTo(Lan.address("10.77.0.11"));
-        assertThat(seenBy(Lan.A, A, Lan.V6)).isEqualTo(Lan.address("fd77::11"));
+    private void assertReachable() throws Exception {
+        assertThat(seenBy(lan.groupA, lan.a, V4)).isEqualTo(TestNetwork.address("10.77.0.11"));
+        assertThat(seenBy(lan.groupA, lan.a, V6)).isEqualTo(TestNetwork.address("fd77::11"));
     }
 
-    private static void assertUnreachable() {
-        for (String address : List.of(Lan.V4, Lan.V6)) {
-            assertThatThrownBy(() -> connect(A, address, 200).close()).hasMessageContaining("timed out");
+    private void assertUnreachable() {
+        for (String address : List.of(V4, V6)) {
+            assertThatThrownBy(() -> connect(lan.a, address, 200).close()).hasMessageContaining("timed out");
         }
     }
 
     @Test
     void theHostConnectsFromItsUsualAddressSendsNothingToTheSwitchAndIsRestoredByTheRevert() throws Exception {
-        Sysctls.write(A, "all", Map.of("ipv6/forwarding", "1"), Lan.call());
+        Sysctls.write(lan.a, "all", Map.of("ipv6/forwarding", "1"), call());
         String before = lan.dump("a");
-        Lan.Capture wire = lan.capture("a", 0);
-        open("a", Lan.usual());
-        String mac = lan.ip.link(A, LINK, Lan.call()).orElseThrow().mac();
+        TestNetwork.Capture wire = lan.capture("a", 0);
+        lan.open("a", usual());
+        String mac = lan.linkOfA(linkName).orElseThrow().mac();
 
         assertReachable();
-        assertThat(seenBy(Lan.A, Lan.CLIENT, Lan.V4)).isEqualTo(Lan.address("10.77.0.13"));
-        assertThat(lan.network("a").nics(Lan.call()))
-                .extracting(NicView::device)
-                .containsExactlyInAnyOrder("eth0", "eth1");
+        assertThat(seenBy(lan.groupA, lan.client, V4)).isEqualTo(TestNetwork.address("10.77.0.13"));
+        assertThat(lan.network("a").nics(call())).extracting(NicView::device).containsExactlyInAnyOrder("eth0", "eth1");
 
-        revert("a", OPEN);
-        assertThat(lan.ip.link(A, LINK, Lan.call())).isEmpty();
-        revert("a", new GroupHost(Lan.A));
+        lan.revert("a", openStep);
+        assertThat(lan.linkOfA(linkName)).isEmpty();
+        lan.revert("a", new GroupHost(lan.groupA));
         assertThat(lan.dump("a")).isEqualTo(before);
-        assertThat(wire.betraying(Lan.MAC)).isNotEmpty();
-        assertThat(wire.betraying(mac)).isEmpty();
+        assertThat(wire.framesFrom(TestNetwork.MAC)).isNotEmpty();
+        assertThat(wire.framesFrom(mac)).isEmpty();
     }
 
     @Test
     void reopeningRestoresTheSameLink() throws Exception {
-        open("a", Lan.usual());
-        String mac = lan.ip.link(A, LINK, Lan.call()).orElseThrow().mac();
-        revert("a", OPEN);
-        apply("a", OPEN);
+        lan.open("a", usual());
+        String mac = lan.linkOfA(linkName).orElseThrow().mac();
+        lan.revert("a", openStep);
+        lan.apply("a", openStep);
 
-        assertThat(lan.ip.link(A, LINK, Lan.call()).orElseThrow().mac()).isEqualTo(mac);
+        assertThat(lan.linkOfA(linkName).orElseThrow().mac()).isEqualTo(mac);
         assertReachable();
     }
 
     @Test
     void theNicCanBeABridge() throws Exception {
-        act(
-                A,
+        ip(
+                lan.a,
                 "addr flush dev eth0",
                 "link add vmbr0 type bridge forward_delay 0",
                 "link set eth0 master vmbr0",
@@ -171,101 +135,103 @@ class HostLinkTest {
                 "addr add fd77::11/64 dev vmbr0 nodad",
                 "link set vmbr0 up");
         Nic bridge = new Nic("vmbr0", Nic.Use.SHARED);
-        open("a", Lan.definition("fo0", bridge, Lan.given(Lan.MAC), List.of(), Lan.V4 + "/24", Lan.V6 + "/64"));
+        lan.open(
+                "a",
+                TestNetwork.definition(
+                        "fo0", bridge, TestNetwork.given(TestNetwork.MAC), List.of(), V4 + "/24", V6 + "/64"));
 
         assertReachable();
-        assertThat(seenBy(Lan.A, Lan.CLIENT, Lan.V4)).isEqualTo(Lan.address("10.77.0.13"));
+        assertThat(seenBy(lan.groupA, lan.client, V4)).isEqualTo(TestNetwork.address("10.77.0.13"));
     }
 
     @Test
     void aSpareNicIsReachedThroughTheSwitch() throws Exception {
-        open("a", Lan.onSpare());
+        lan.open("a", TestNetwork.onSpare());
 
         assertReachable();
-        assertThat(lan.ip.link(A, LINK, Lan.call())).isEmpty();
+        assertThat(lan.linkOfA(linkName)).isEmpty();
     }
 
     @Test
     void aHostThatUsesARouterKeepsItsRoute() throws Exception {
-        act(A, "route add " + Lan.V4 + " via 10.77.0.1", "route add " + Lan.V6 + " via fd77::1");
-        open("a", Lan.usual());
+        ip(lan.a, "route add " + V4 + " via 10.77.0.1", "route add " + V6 + " via fd77::1");
+        lan.open("a", usual());
 
-        assertThat(lan.ip.link(A, LINK, Lan.call())).isEmpty();
-        assertThat(lan.network("a").hostLinkFaults(GROUP, "a")).isEmpty();
+        assertThat(lan.linkOfA(linkName)).isEmpty();
+        assertThat(lan.network("a").hostLinkFaults(leasedGroup, "a")).isEmpty();
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {Lan.V4, Lan.V6})
+    @ValueSource(strings = {V4, V6})
     void aStandbysConnectionIsResetAndFindsTheNewServerInBothDirections(String address) throws Exception {
-        open("a", Lan.usual());
-        try (ServerSocketChannel server = listen(Lan.A);
-                Socket client = connect(B, address, 10_000);
+        lan.open("a", usual());
+        try (ServerSocketChannel server = listen(lan.groupA);
+                Socket client = connect(lan.b, address, 10_000);
                 Socket accepted = server.socket().accept()) {
             assertThat(accepted.isConnected()).isTrue();
-            String[] connections = lan.network("a").connections(Lan.A).toArray(String[]::new);
-            revert("a", OPEN);
-            open("b", Lan.usual(), connections);
+            String[] connections = lan.network("a").connections(lan.groupA).toArray(String[]::new);
+            lan.revert("a", openStep);
+            lan.open("b", usual(), connections);
             assertThatThrownBy(() -> client.getInputStream().read()).hasMessageContaining("reset");
         }
-        revert("a", new ClosedInterface(Lan.A, Lan.usual(), "a"));
-        revert("a", new GroupHost(Lan.A));
-        try (ServerSocketChannel server = listen(Lan.B);
-                Socket client = connect(B, address, 10_000);
+        lan.revert("a", new ClosedInterface(lan.groupA, usual(), "a"));
+        lan.revert("a", new GroupHost(lan.groupA));
+        try (ServerSocketChannel server = listen(lan.groupB);
+                Socket client = connect(lan.b, address, 10_000);
                 Socket accepted = server.socket().accept()) {
             assertThat(accepted.isConnected()).isTrue();
-            String[] connections = lan.network("b").connections(Lan.B).toArray(String[]::new);
-            revert("b", new OpenInterface(Lan.B, Lan.usual(), "b", List.of()));
-            open("a", Lan.usual(), connections);
+            String[] connections = lan.network("b").connections(lan.groupB).toArray(String[]::new);
+            lan.revert("b", new OpenInterface(lan.groupB, usual(), "b", List.of()));
+            lan.open("a", usual(), connections);
             assertThatThrownBy(() -> client.getInputStream().read()).hasMessageContaining("reset");
         }
-        assertThat(seenBy(Lan.A, B, address))
-                .isEqualTo(Lan.address(address.equals(Lan.V4) ? "10.77.0.12" : "fd77::12"));
+        assertThat(seenBy(lan.groupA, lan.b, address))
+                .isEqualTo(TestNetwork.address(address.equals(V4) ? "10.77.0.12" : "fd77::12"));
     }
 
     @Test
     void anExpiredLeaseAndAClosedInterfaceStopTheHostToo() throws Exception {
-        open("a", Lan.usual());
-        apply("a", new IsolationLease(Lan.A, "fo0"));
+        lan.open("a", usual());
+        lan.apply("a", new IsolationLease(lan.groupA, "fo0"));
         assertUnreachable();
-        lan.network("a").passUntil(GROUP, System.nanoTime() + TimeUnit.MINUTES.toNanos(1), Lan.call());
+        lan.network("a").passUntil(leasedGroup, System.nanoTime() + TimeUnit.MINUTES.toNanos(1), call());
         assertReachable();
 
-        act(Namespace.of(Lan.A), "link set fo0 down");
+        ip(Namespace.of(lan.groupA), "link set fo0 down");
         assertUnreachable();
     }
 
     @Test
     void probesDoNotTakeTheLocalGroupForAnotherAppliance() throws Exception {
-        open("a", Lan.usual());
+        lan.open("a", usual());
         LifeProbe probe = lan.network("a").probe();
-        List<InetAddress> addresses = List.of(Lan.address(Lan.V4), Lan.address(Lan.V6));
-        probe.listen(probe.probe(addresses, Optional.of("eth0"), Lan.call()).get(0), () -> false);
-        FreeAddress free = new FreeAddress(Lan.A, Lan.usual(), "a");
-        assertThat(lan.adapter("a", free).inspect(free, Lan.call()).values().values())
+        List<InetAddress> addresses = List.of(TestNetwork.address(V4), TestNetwork.address(V6));
+        probe.listen(probe.probe(addresses, Optional.of("eth0"), call()).get(0), () -> false);
+        FreeAddress free = new FreeAddress(lan.groupA, usual(), "a");
+        assertThat(lan.adapter("a", free).inspect(free, call()).values().values())
                 .containsOnly("free");
         assertReachable();
 
-        assertThat(probe.probe(addresses, Optional.of("eth0"), Lan.call()))
+        assertThat(probe.probe(addresses, Optional.of("eth0"), call()))
                 .allMatch(found ->
                         found.carrier() && !found.answered() && found.sent().isEmpty());
 
-        open("b", Lan.usual());
-        assertThat(probe.probe(addresses, Optional.of("eth0"), Lan.call())).allMatch(LifeProbe.Finding::answered);
-        Awaitility.await()
-                .until(() -> probe.probe(addresses, Optional.of("eth0"), Lan.call())
-                        .get(0)
-                        .sent()
-                        .isPresent());
+        lan.open("b", usual());
+        assertThat(probe.probe(addresses, Optional.of("eth0"), call())).allMatch(LifeProbe.Finding::answered);
+        until(() -> probe.probe(addresses, Optional.of("eth0"), call())
+                .get(0)
+                .sent()
+                .isPresent());
     }
 
     @Test
     void anInterfaceThatAnOlderAgentOpenedGetsTheLinkWithoutAnInterruption() throws Exception {
-        open("a", Lan.usual());
-        act(A, "link del " + LINK);
-        act(Namespace.of(Lan.A), "neigh flush dev fo0 nud permanent");
+        lan.open("a", usual());
+        ip(lan.a, "link del " + linkName);
+        ip(Namespace.of(lan.groupA), "neigh flush dev fo0 nud permanent");
         assertUnreachable();
-        Adapter<OpenInterface> adapter = lan.adapter("a", OPEN);
-        assertThat(adapter.holds(OPEN, adapter.inspect(OPEN, Lan.call()))).isTrue();
+        Adapter<OpenInterface> adapter = lan.adapter("a", openStep);
+        assertThat(holds(adapter, openStep)).isTrue();
 
         keep();
         assertReachable();
@@ -275,36 +241,32 @@ class HostLinkTest {
             commands.add(argv);
             return argv;
         });
-        new HostLink(new Ip(recording), A).connect(OPEN, Lan.call());
+        new HostLink(new Ip(recording), lan.a).connect(openStep, call());
         assertThat(commands).as("only queries").hasSize(2).allMatch(argv -> argv.contains("-j"));
     }
 
     @Test
     void theLinkFollowsTheHostsAddress() throws Exception {
-        open("a", Lan.usual());
-        act(A, "addr flush dev eth0", "addr add 10.77.0.21/24 dev eth0", "addr add fd77::21/64 dev eth0 nodad");
+        lan.open("a", usual());
+        ip(lan.a, "addr flush dev eth0", "addr add 10.77.0.21/24 dev eth0", "addr add fd77::21/64 dev eth0 nodad");
 
         keep();
 
-        assertThat(seenBy(Lan.A, A, Lan.V4)).isEqualTo(Lan.address("10.77.0.21"));
-        assertThat(seenBy(Lan.A, A, Lan.V6)).isEqualTo(Lan.address("fd77::21"));
+        assertThat(seenBy(lan.groupA, lan.a, V4)).isEqualTo(TestNetwork.address("10.77.0.21"));
+        assertThat(seenBy(lan.groupA, lan.a, V6)).isEqualTo(TestNetwork.address("fd77::21"));
     }
 
     @Test
     void aFailureIsReportedAndDoesNotKeepOtherClientsOut() throws Exception {
         Exec failing = new Exec(argv -> argv.contains("-force") ? List.of("false") : argv);
-        apply("a", new GroupHost(Lan.A));
-        apply("a", new ClosedInterface(Lan.A, Lan.usual(), "a"));
-        try (Network network = new Network(failing, A)) {
-            for (Adapter<? extends Resource> adapter : network.adapters()) {
-                if (adapter instanceof OpenInterfaceAdapter open) {
-                    open.apply(OPEN, Lan.call());
-                }
-            }
-            assertThat(seenBy(Lan.A, Lan.CLIENT, Lan.V4)).isEqualTo(Lan.address("10.77.0.13"));
-            assertThat(network.hostLinkFaults(GROUP, "a"))
-                    .singleElement()
-                    .satisfies(reason -> assertThat(reason.text()).contains("a itself cannot reach fo0"));
-        }
+        lan.apply("a", new GroupHost(lan.groupA));
+        lan.apply("a", new ClosedInterface(lan.groupA, usual(), "a"));
+        lan.restartAgent("a", failing);
+        lan.apply("a", openStep);
+
+        assertThat(seenBy(lan.groupA, lan.client, V4)).isEqualTo(TestNetwork.address("10.77.0.13"));
+        assertThat(lan.network("a").hostLinkFaults(leasedGroup, "a"))
+                .singleElement()
+                .satisfies(reason -> assertThat(reason.text()).contains("a itself cannot reach fo0"));
     }
 }

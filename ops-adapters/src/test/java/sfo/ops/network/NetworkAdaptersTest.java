@@ -1,77 +1,51 @@
 package sfo.ops.network;
 
+import static sfo.ops.network.TestNetwork.usual;
+
 import java.nio.file.Files;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import sfo.ops.Sandbox;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.CommandsContract;
-import sfo.ops.api.HostException;
-import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 import sfo.testing.HostTest;
 
 /** Runs the adapter contract for each network step, with the preceding steps applied. */
-@Timeout(60)
-@ResourceLock("lan")
 @HostTest
-class NetworkAdaptersTest {
-    private static final Namespace APPLIANCE = Namespace.named(Lan.A);
-    private static final Namespace HOST = Namespace.of(Lan.A);
-    private static final Resource.GroupHost GROUP = new Resource.GroupHost(Lan.A);
-    private static final Resource.ClosedInterface CLOSED = new Resource.ClosedInterface(Lan.A, Lan.usual(), "a");
+class NetworkAdaptersTest extends Sandbox {
+    private final TestNetwork lan = new TestNetwork(this);
+    private final Namespace groupNamespace = Namespace.of(lan.groupA);
+    private final Resource.GroupHost groupStep = new Resource.GroupHost(lan.groupA);
+    private final Resource.ClosedInterface closedStep = new Resource.ClosedInterface(lan.groupA, usual(), "a");
 
-    /** Shared by all tests, each of which restores it. */
-    @SuppressWarnings("NullAway.Init")
-    private static Lan lan;
-
-    @BeforeAll
-    static void up() throws Exception {
-        lan = new Lan();
-    }
-
-    @AfterAll
-    static void down() throws Exception {
-        if (lan != null) {
-            lan.close();
-        }
-    }
-
-    private static void act(Namespace where, String... lines) throws HostException {
-        lan.ip.act(where, List.of(lines), Lan.call());
-    }
-
-    abstract static class Step<R extends Resource> extends CommandsContract<R> {
+    abstract class Step<R extends Resource> extends CommandsContract<R> {
         private final R resource;
         private final List<Resource> first;
-        private final Adapter<R> adapter;
 
         Step(R resource, Resource... first) {
             this.resource = resource;
             this.first = List.of(first);
-            this.adapter = lan.adapter(exec, resource);
+            lan.restartAgent("a", exec);
         }
 
         @BeforeEach
         void first() throws Exception {
             for (Resource each : first) {
-                lan.adapter("a", each).apply(each, call());
+                lan.apply("a", each);
             }
         }
 
         @AfterEach
         void away() throws Exception {
-            lan.adapter("a", GROUP).revert(GROUP, Facts.NOTHING, call());
+            lan.revert("a", groupStep);
         }
 
         @Override
         protected Adapter<R> adapter() {
-            return adapter;
+            return lan.adapter("a", resource);
         }
 
         @Override
@@ -83,109 +57,103 @@ class NetworkAdaptersTest {
     @Nested
     class OfTheGroupHost extends Step<Resource.GroupHost> {
         OfTheGroupHost() {
-            super(GROUP);
+            super(groupStep);
         }
 
         /** Creates the namespace's file without mounting a namespace on it. */
         @Override
         protected void halfApply() throws Exception {
-            Files.createFile(HOST.path());
+            Files.createFile(groupNamespace.path());
         }
 
         @Override
         protected void takeAway() throws Exception {
-            act(Namespace.OWN, "netns del " + HOST);
+            run("ip", "netns", "del", groupNamespace);
         }
     }
 
     @Nested
     class OfAnInterfaceOnASharedNic extends Step<Resource.ClosedInterface> {
         OfAnInterfaceOnASharedNic() {
-            super(CLOSED, GROUP);
+            super(closedStep, groupStep);
         }
 
         @Override
         protected void halfApply() throws Exception {
-            act(APPLIANCE, "link add link eth0 name fo0 netns " + HOST + " type macvlan mode private");
+            ip(lan.a, "link add link eth0 name fo0 netns " + groupNamespace + " type macvlan mode private");
         }
 
         @Override
         protected void takeAway() throws Exception {
-            act(HOST, "link del fo0");
+            ip(groupNamespace, "link del fo0");
         }
     }
 
     @Nested
     class OfAnInterfaceOnASpareNic extends Step<Resource.ClosedInterface> {
         OfAnInterfaceOnASpareNic() {
-            super(new Resource.ClosedInterface(Lan.A, Lan.onSpare(), "a"), GROUP);
+            super(new Resource.ClosedInterface(lan.groupA, TestNetwork.onSpare(), "a"), groupStep);
         }
 
         @Override
         protected void halfApply() throws Exception {
-            act(APPLIANCE, "link set eth1 netns " + HOST);
+            ip(lan.a, "link set eth1 netns " + groupNamespace);
         }
 
         @Override
         protected void takeAway() throws Exception {
-            act(HOST, "addr flush dev fo0");
+            ip(groupNamespace, "addr flush dev fo0");
         }
     }
 
     @Nested
     class OfARaisedInterface extends Step<Resource.RaisedInterface> {
         OfARaisedInterface() {
-            super(new Resource.RaisedInterface(Lan.A, Lan.usual(), "a"), GROUP, CLOSED);
+            super(new Resource.RaisedInterface(lan.groupA, usual(), "a"), groupStep, closedStep);
         }
 
         @Override
         protected void halfApply() throws Exception {
-            act(HOST, "link set fo0 up");
+            ip(groupNamespace, "link set fo0 up");
         }
 
         @Override
         protected void takeAway() throws Exception {
-            act(HOST, "link set fo0 down");
+            ip(groupNamespace, "link set fo0 down");
         }
     }
 
     @Nested
     class OfAnOpenInterface extends Step<Resource.OpenInterface> {
         OfAnOpenInterface() {
-            super(new Resource.OpenInterface(Lan.A, Lan.usual(), "a", List.of()), GROUP, CLOSED);
+            super(new Resource.OpenInterface(lan.groupA, usual(), "a", List.of()), groupStep, closedStep);
         }
 
         @Override
         protected void halfApply() throws Exception {
-            act(HOST, "link set fo0 up", "route add 10.77.0.0/24 dev fo0");
+            ip(groupNamespace, "link set fo0 up", "route add 10.77.0.0/24 dev fo0");
         }
 
         @Override
         protected void takeAway() throws Exception {
-            act(HOST, "route flush dev fo0");
+            ip(groupNamespace, "route flush dev fo0");
         }
     }
 
     @Nested
     class OfALease extends Step<Resource.IsolationLease> {
         OfALease() {
-            super(new Resource.IsolationLease(Lan.A, "fo0"), GROUP, CLOSED);
+            super(new Resource.IsolationLease(lan.groupA, "fo0"), groupStep, closedStep);
         }
 
         @Override
         protected void halfApply() throws Exception {
-            nft("add", "table", "netdev", "lease_fo0");
+            run(in(groupNamespace), "nft", "add", "table", "netdev", "lease_fo0");
         }
 
         @Override
         protected void takeAway() throws Exception {
-            nft("delete", "chain", "netdev", "lease_fo0", "out");
-        }
-
-        private void nft(String... words) throws HostException {
-            List<String> argv = new java.util.ArrayList<>(List.of("ip", "netns", "exec", HOST.toString(), "nft"));
-            argv.addAll(List.of(words));
-            lan.exec.need(call(), argv, "");
+            run(in(groupNamespace), "nft", "delete", "chain", "netdev", "lease_fo0", "out");
         }
     }
 }

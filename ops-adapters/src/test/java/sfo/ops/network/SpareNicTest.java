@@ -2,16 +2,17 @@ package sfo.ops.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+import static sfo.ops.network.TestNetwork.V4;
+import static sfo.ops.network.TestNetwork.V6;
 
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.Sandbox;
 import sfo.ops.api.Adapter;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.plan.Facts;
@@ -21,74 +22,54 @@ import sfo.protocol.plan.Resource.GroupHost;
 import sfo.protocol.plan.Resource.OpenInterface;
 import sfo.testing.HostTest;
 
-@Timeout(60)
-@ResourceLock("lan")
 @HostTest
-class SpareNicTest {
-    private static final Namespace APPLIANCE = Namespace.named(Lan.A);
-    private static final Namespace HOST = Namespace.of(Lan.A);
-    private static final ClosedInterface CLOSED = new ClosedInterface(Lan.A, Lan.onSpare(), "a");
-    private static final OpenInterface OPEN = new OpenInterface(Lan.A, Lan.onSpare(), "a", List.of());
-    private static final GroupHost GROUP = new GroupHost(Lan.A);
-
-    private Lan lan;
-    private Adapter<ClosedInterface> closed;
-    private Adapter<OpenInterface> open;
+class SpareNicTest extends Sandbox {
+    private final TestNetwork lan = new TestNetwork(this);
+    private final Namespace groupNamespace = Namespace.of(lan.groupA);
+    private final ClosedInterface closedStep = new ClosedInterface(lan.groupA, TestNetwork.onSpare(), "a");
+    private final OpenInterface openStep = new OpenInterface(lan.groupA, TestNetwork.onSpare(), "a", List.of());
+    private final GroupHost groupStep = new GroupHost(lan.groupA);
+    private final Adapter<ClosedInterface> closed = lan.adapter("a", closedStep);
+    private final Adapter<OpenInterface> open = lan.adapter("a", openStep);
 
     @BeforeEach
     void up() throws Exception {
-        lan = new Lan();
-        closed = lan.adapter("a", CLOSED);
-        open = lan.adapter("a", OPEN);
-        lan.adapter("a", GROUP).apply(GROUP, Lan.call());
-    }
-
-    @AfterEach
-    void down() throws Exception {
-        if (lan != null) {
-            lan.close();
-        }
+        lan.apply("a", groupStep);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"down", "up"})
     void revertRestoresTheNicOnTheHost(String state) throws Exception {
-        lan.ip.act(APPLIANCE, List.of("link set eth1 " + state), Lan.call());
+        ip(lan.a, "link set eth1 " + state);
         String host = lan.dump("a");
-        Facts before = closed.inspect(CLOSED, Lan.call());
-        Lan.Capture capture = lan.capture("a", 1);
+        Facts before = closed.inspect(closedStep, call());
+        TestNetwork.Capture capture = lan.capture("a", 1);
 
-        closed.apply(CLOSED, Lan.call());
-        closed.apply(CLOSED, Lan.call());
-        assertThat(closed.holds(CLOSED, closed.inspect(CLOSED, Lan.call()))).isTrue();
-        FreeAddress free = new FreeAddress(Lan.A, Lan.onSpare(), "a");
-        lan.adapter("a", free).apply(free, Lan.call());
-        assertThat(capture.betraying(Lan.MAC, Lan.V4, Lan.V6)).isEmpty();
-        open.apply(OPEN, Lan.call());
-        assertThat(pings(Lan.V4)).isTrue();
-        assertThat(pings(Lan.V6)).isTrue();
-        lan.adapter("a", free).revert(free, Facts.NOTHING, Lan.call());
-        lan.adapter("a", free).apply(free, Lan.call());
+        closed.apply(closedStep, call());
+        closed.apply(closedStep, call());
+        assertThat(holds(closed, closedStep)).isTrue();
+        FreeAddress free = new FreeAddress(lan.groupA, TestNetwork.onSpare(), "a");
+        lan.apply("a", free);
+        assertThat(capture.framesFrom(TestNetwork.MAC, V4, V6)).isEmpty();
+        open.apply(openStep, call());
+        assertThat(lan.clientReaches(V4)).isTrue();
+        assertThat(lan.clientReaches(V6)).isTrue();
+        lan.revert("a", free);
+        lan.apply("a", free);
 
-        open.revert(OPEN, Facts.NOTHING, Lan.call());
-        closed.revert(CLOSED, before, Lan.call());
+        open.revert(openStep, Facts.NOTHING, call());
+        closed.revert(closedStep, before, call());
         capture.frames.clear();
-        closed.revert(CLOSED, before, Lan.call());
-        assertThat(closed.inspect(CLOSED, Lan.call())).isEqualTo(before);
-        assertThat(pings(Lan.V4)).isFalse();
-        assertThat(capture.betraying(Lan.MAC, Lan.V4, Lan.V6)).isEmpty();
+        closed.revert(closedStep, before, call());
+        assertThat(closed.inspect(closedStep, call())).isEqualTo(before);
+        assertThat(lan.clientReaches(V4)).isFalse();
+        assertThat(capture.framesFrom(TestNetwork.MAC, V4, V6)).isEmpty();
         // the routes of a NIC that was away may come in another order
         assertThat(sorted(lan.dump("a"))).isEqualTo(sorted(host));
     }
 
     private static List<String> sorted(String dump) {
         return List.of(dump.split("(?<=\\}),", -1)).stream().sorted().toList();
-    }
-
-    private boolean pings(String address) throws Exception {
-        return lan.exec
-                .run(Lan.call(), "ip", "netns", "exec", Lan.CLIENT.toString(), "ping", "-n", "-c1", "-W1", address)
-                .ok();
     }
 
     @ParameterizedTest
@@ -101,16 +82,16 @@ class SpareNicTest {
         "link add link eth1 name fo9 netns HOST type macvlan,carries fo9 of a group"
     })
     void refusesANicThatIsInUse(String use, String reason) throws Exception {
-        lan.ip.act(APPLIANCE, List.of(use.replace("HOST", HOST.toString()).split(";", -1)), Lan.call());
-        assertThatThrownBy(() -> closed.apply(CLOSED, Lan.call()))
+        ip(lan.a, use.replace("HOST", groupNamespace.toString()).split(";", -1));
+        assertThatThrownBy(() -> closed.apply(closedStep, call()))
                 .hasMessageContaining("cannot move NIC eth1")
                 .hasMessageContaining(reason);
-        assertThat(lan.ip.link(APPLIANCE, "eth1", Lan.call())).isPresent();
-        assertThat(lan.network("a").nics(Lan.call())).contains(nic(reason));
+        assertThat(lan.linkOfA("eth1")).isPresent();
+        assertThat(lan.network("a").nics(call())).contains(nic(reason));
     }
 
     private NicView nic(String use) throws Exception {
-        Ip.Link link = lan.ip.link(APPLIANCE, "eth1", Lan.call()).orElseThrow();
+        Ip.Link link = lan.linkOfA("eth1").orElseThrow();
         return new NicView(
                 "eth1",
                 link.mac(),
@@ -123,10 +104,9 @@ class SpareNicTest {
 
     @Test
     void theSurveyListsFreeNics() throws Exception {
-        assertThat(lan.network("a").nics(Lan.call()))
+        assertThat(lan.network("a").nics(call()))
                 .extracting(NicView::device, NicView::carrier, NicView::use)
                 .containsExactlyInAnyOrder(
-                        org.assertj.core.groups.Tuple.tuple("eth0", true, "has the address 10.77.0.11/24"),
-                        org.assertj.core.groups.Tuple.tuple("eth1", false, "free"));
+                        tuple("eth0", true, "has the address 10.77.0.11/24"), tuple("eth1", false, "free"));
     }
 }

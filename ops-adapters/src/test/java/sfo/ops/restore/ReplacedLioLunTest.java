@@ -5,18 +5,18 @@ import sfo.ops.OnOwnKernel;
 import sfo.ops.api.Adapter;
 import sfo.ops.iscsi.KernelIscsiAdapter;
 import sfo.ops.iscsi.LioModules;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 import sfo.protocol.plan.Resource.IscsiServer;
 
 @OnOwnKernel
 class ReplacedLioLunTest extends ReplacedLunContract {
     @Override
     Adapter<IscsiServer> adapter() {
-        return new KernelIscsiAdapter(new LioModules(lab.exec));
+        return new KernelIscsiAdapter(new LioModules(EXEC));
     }
 
     @Override
     List<String> portals() {
-        return List.of(GroupHostLab.ADDRESS + ":3260");
+        return List.of(ServerHost.ADDRESS + ":3260");
     }
 }

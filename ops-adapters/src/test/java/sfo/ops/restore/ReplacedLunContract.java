@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -14,7 +15,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Restores.LunVersion;
 import sfo.ops.exec.Exec;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.ReasonCode;
@@ -22,7 +23,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IscsiServer;
 
 /** What both iSCSI servers do when a LUN's file is replaced. The backup has the pattern 1, and the served file 2. */
-abstract class ReplacedLunContract extends MountedVolumeRig {
+abstract class ReplacedLunContract extends GuardedVolumeTest {
     private static final Lun LUN = new Lun(1, "tank", "luns/vm-1", 16L << 20, "5e71a1f1");
     private static final IscsiTarget VM =
             new IscsiTarget("vm", IscsiTarget.iqn("g1", "vm"), 1, List.of(LUN), List.of(), List.of());
@@ -34,17 +35,17 @@ abstract class ReplacedLunContract extends MountedVolumeRig {
     abstract List<String> portals();
 
     private IscsiServer server() {
-        return new IscsiServer(lab.group, List.of(VM), GroupHostLab.mounts(tank), portals());
+        return new IscsiServer(host.group, List.of(VM), Map.of("tank", tank.toString()), portals());
     }
 
     @BeforeEach
     void serve() throws Exception {
-        GroupHostLab.assumeHost("qemu-io");
-        shell("mkdir tank/luns; fallocate -l 16M tank/luns/vm-1");
+        require("qemu-io");
+        sh("mkdir tank/luns; fallocate -l 16M tank/luns/vm-1");
         start();
-        lab.open();
+        host.open();
         io("write -P 1");
-        shell("cp -a tank/luns/vm-1 backup");
+        sh("cp -a tank/luns/vm-1 backup");
         io("write -P 2");
         guards.close(); // As with a stopped agent, nothing reacts until the next call.
     }
@@ -55,33 +56,31 @@ abstract class ReplacedLunContract extends MountedVolumeRig {
 
     @AfterEach
     void stop() throws HostException {
-        if (lab != null) {
-            guards.around(adapter()).revert(server(), Facts.NOTHING, call());
-        }
+        guards.around(adapter()).revert(server(), Facts.NOTHING, call());
     }
 
     private void io(String command) throws HostException {
-        Exec.Output output = lab.client(
+        Exec.Output output = host.client(
                 "qemu-io",
                 "-f",
                 "raw",
                 "-c",
                 command + " 0 4k",
-                "iscsi://" + GroupHostLab.ADDRESS + "/" + VM.iqn() + "/1");
+                "iscsi://" + ServerHost.ADDRESS + "/" + VM.iqn() + "/1");
         assertThat(output.exit()).as("%s: %s", command, output).isZero();
     }
 
     private void resolve(LunVersion version) throws HostException {
-        guards.resolveLun(lab.group, LUN, version, call());
-        guards.requireResolved(lab.group, VM);
+        guards.resolveLun(host.group, LUN, version, call());
+        guards.requireResolved(host.group, VM);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {REPLACE, REPLACE_ALL, "rm -r tank/luns", "mv tank/luns/vm-1 tank/old; rm -r tank/.sfo"})
     void keepsLaterWritesThroughARelease(String change) throws Exception {
-        shell(change);
+        sh(change);
         io("write -P 3");
-        assertThatThrownBy(() -> guards.requireResolved(lab.group, VM)).isInstanceOf(HostException.class);
+        assertThatThrownBy(() -> guards.requireResolved(host.group, VM)).isInstanceOf(HostException.class);
         stop();
         assertThat(tank.resolve(".sfo/luns")).isEmptyDirectory();
         start();
@@ -90,11 +89,11 @@ abstract class ReplacedLunContract extends MountedVolumeRig {
 
     @Test
     void keepsBothVersionsThroughACrash() throws Exception {
-        shell(REPLACE);
+        sh(REPLACE);
         io("write -P 3");
         adapter().revert(server(), Facts.NOTHING, call());
-        shell("rm -r run; umount tank; mount -o loop disk tank");
-        startAgent();
+        sh("rm -r run; umount tank; mount -o loop tank.img tank");
+        guards = newGuards();
         start();
         io("read -P 3");
         resolve(LunVersion.RESTORED);
@@ -104,24 +103,24 @@ abstract class ReplacedLunContract extends MountedVolumeRig {
 
     @Test
     void keepsTheRestoredFileWhenTheOriginalIsChosen() throws Exception {
-        shell(REPLACE);
+        sh(REPLACE);
         resolve(LunVersion.ORIGINAL);
         io("read -P 2");
-        shell("cmp backup tank/luns/vm-1.unused-1");
+        sh("cmp backup tank/luns/vm-1.unused-1");
     }
 
     @Test
     void refusesAHalfRestoredFile() throws Exception {
-        shell("truncate -s 8M backup; " + REPLACE);
+        sh("truncate -s 8M backup; " + REPLACE);
         assertThatThrownBy(() -> resolve(LunVersion.RESTORED)).isInstanceOf(HostException.class);
         io("read -P 2");
     }
 
     @Test
     void blocksAMoveWhileThereIsNoRoomToSaveTheOriginal() throws Exception {
-        shell(REPLACE_ALL + "; sync -f tank");
-        shell("fallocate -l " + (Files.getFileStore(tank).getUsableSpace() - (4 << 20)) + " tank/filler");
-        assertThat(guards.obstacles(lab.group, List.of(VM))).singleElement().matches(ReasonCode.LUN_REPLACED::isOf);
+        sh(REPLACE_ALL + "; sync -f tank");
+        sh("fallocate -l " + (Files.getFileStore(tank).getUsableSpace() - (4 << 20)) + " tank/filler");
+        assertThat(guards.obstacles(host.group, List.of(VM))).singleElement().matches(ReasonCode.LUN_REPLACED::isOf);
         assertThatThrownBy(() -> resolve(LunVersion.RESTORED)).isInstanceOf(HostException.class);
         io("read -P 2");
         resolve(LunVersion.RESTORED_WITH_LOSS);

@@ -4,7 +4,6 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import sfo.ops.api.Adapter;
 import sfo.ops.iscsi.IscsiServerAdapter;
-import sfo.ops.share.GroupHostLab;
 import sfo.protocol.plan.Resource.IscsiServer;
 import sfo.testing.HostTest;
 
@@ -12,7 +11,7 @@ import sfo.testing.HostTest;
 class ReplacedTgtLunTest extends ReplacedLunContract {
     @BeforeAll
     static void host() {
-        GroupHostLab.assumeHost("tgtd");
+        require("tgtd");
     }
 
     @Override

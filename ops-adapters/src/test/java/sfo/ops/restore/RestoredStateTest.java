@@ -2,14 +2,13 @@ package sfo.ops.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.Samples;
 import sfo.ops.api.Adapter;
-import sfo.ops.share.GroupHostLab;
 import sfo.ops.volume.fs.ClaimFile;
 import sfo.ops.volume.fs.FileSystemMount;
 import sfo.protocol.model.Claim;
@@ -20,36 +19,35 @@ import sfo.testing.HostTest;
 
 /** Restores over {@code .sfo} on a mounted volume. */
 @HostTest
-class RestoredStateTest extends MountedVolumeRig {
-    private static final Volume VOLUME = new Volume(
-            "tank", 128L << 20, Volume.FileSystem.EXT4, Volume.Mode.SYNCHRONOUS, Volume.LinkLoss.SOLO, 1, Map.of());
+class RestoredStateTest extends GuardedVolumeTest {
+    private static final Volume VOLUME = Samples.volume("tank", 128L << 20, Volume.FileSystem.EXT4);
     private static final String FILES = "private/passdb.tdb chap/vm statd/current/sm/client nfsdcld/main.sqlite";
 
     private Adapter<MountedVolume> adapter() {
-        return guards.around(new FileSystemMount(lab.exec, (group, volume) -> dir.resolve("disk")));
+        return guards.around(new FileSystemMount(EXEC, (group, volume) -> dir.resolve("tank.img")));
     }
 
     private MountedVolume mounted(int generation) {
-        return new MountedVolume(lab.group, VOLUME, tank.toString(), new Claim(generation, "a", "x"));
+        return new MountedVolume(host.group, VOLUME, tank.toString(), new Claim(generation, "a", "x"));
     }
 
     private void serve(int generation, String content) throws Exception {
-        shell(
+        sh(
                 "mkdir -p tank/.sfo/v4recov/node0/%1$s; cd tank/.sfo; for f in %2$s; do mkdir -p $(dirname $f); echo %1$s >$f; done"
                         .formatted(content, FILES));
         adapter().apply(mounted(generation), call());
-        guards.identifyNewVolume(lab.group, "tank", call());
+        guards.identifyNewVolume(host.group, "tank", call());
         guards.onStateChanged(tank.resolve(".sfo"));
     }
 
     /** The backup is of an earlier volume, with a higher claim. */
     @BeforeEach
     void rebuild() throws Exception {
-        GroupHostLab.assumeHost("rsync");
+        require("rsync");
         serve(7, "earlier");
-        shell("cp -a tank backup; find backup -exec touch -d yesterday {} +");
+        sh("cp -a tank backup; find backup -exec touch -d yesterday {} +");
         adapter().revert(mounted(7), Facts.of("folder", tank.toString()), call());
-        shell("mkfs.ext4 -qF disk; mount -o loop disk tank");
+        sh("mkfs.ext4 -qF tank.img; mount -o loop tank.img tank");
         serve(1, "current");
     }
 
@@ -64,18 +62,17 @@ class RestoredStateTest extends MountedVolumeRig {
             })
     void putsTheCurrentStateBack(String restore) throws Exception {
         String read = "cd tank/.sfo; ls -d v4recov/node0/current; cat identity " + FILES;
-        String before = shell(read);
-        shell(restore);
-        assertThat(adapter().holds(mounted(1), adapter().inspect(mounted(1), call())))
-                .isTrue();
-        assertThat(shell(read)).isEqualTo(before);
+        String before = sh(read);
+        sh(restore);
+        assertThat(holds(adapter(), mounted(1))).isTrue();
+        assertThat(sh(read)).isEqualTo(before);
     }
 
     @Test
     void followsTheChangesOfTheServers() throws Exception {
-        shell("cd tank/.sfo; echo changed >private/passdb.tdb; rmdir v4recov/node0/current");
+        sh("cd tank/.sfo; echo changed >private/passdb.tdb; rmdir v4recov/node0/current");
         guards.onStateChanged(tank.resolve(".sfo"));
-        shell("mv tank/.sfo tank/old");
+        sh("mv tank/.sfo tank/old");
         adapter().inspect(mounted(1), call());
         assertThat(tank.resolve(".sfo/private/passdb.tdb")).hasContent("changed");
         assertThat(tank.resolve(".sfo/v4recov/node0")).isEmptyDirectory();
@@ -84,15 +81,13 @@ class RestoredStateTest extends MountedVolumeRig {
     @Test
     void ignoresARestoredClaimAfterACrash() throws Exception {
         adapter().revert(mounted(1), Facts.of("mounted", "yes"), call());
-        shell("cp backup/.sfo/claim tank/.sfo/claim; umount tank");
+        sh("cp backup/.sfo/claim tank/.sfo/claim; umount tank");
         adapter().apply(mounted(2), call());
         assertThat(ClaimFile.read(tank)).contains(mounted(2).claim());
     }
 
     @AfterEach
     void release() throws Exception {
-        if (lab != null) {
-            adapter().revert(mounted(1), Facts.of("folder", tank.toString()), call());
-        }
+        adapter().revert(mounted(1), Facts.of("folder", tank.toString()), call());
     }
 }

@@ -2,7 +2,6 @@ package sfo.ops.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -16,26 +15,22 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import sfo.ops.Sandbox;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.exec.Exec;
 import sfo.ops.network.Namespace;
 import sfo.ops.server.GroupServers.Server;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 import sfo.testing.HostTest;
 
-@ResourceLock("group hosts")
-class GroupServersTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path dir;
+class GroupServersTest extends Sandbox {
+    private final GroupServers servers = new GroupServers(EXEC, dir);
 
     @Test
     void underSystemdAServerIsAUnitOfItsOwn() {
-        Server server = new GroupServers(new Exec(), Path.of("/run/sfo")).server("office", "smb");
+        Server server = new GroupServers(EXEC, Path.of("/run/sfo")).server("office", "smb");
         assertThat(GroupServers.asUnit(server, List.of("smbd"), Path.of("/log")))
                 .startsWith("systemd-run", "--quiet", "--collect", "--unit=sfo-office-smb")
                 .contains("--property=OOMPolicy=continue")
@@ -44,9 +39,8 @@ class GroupServersTest {
 
     @Test
     void withoutAGroupHostItSaysWhatIsMissing() {
-        GroupServers servers = new GroupServers(new Exec(), dir);
         Server server = servers.server("sv-nowhere", "smb");
-        Call call = Call.within(Duration.ofSeconds(5));
+        Call call = call();
         assertThatThrownBy(() -> servers.start(server, List.of("true"), List.of(), call))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("does not exist at /run/netns/sfo-sv-nowhere")
@@ -55,7 +49,6 @@ class GroupServersTest {
 
     @Test
     void aGroupsNameIsNoPath() {
-        GroupServers servers = new GroupServers(new Exec(), dir);
         assertThatThrownBy(() -> servers.server("../etc", "smb")).hasMessageContaining("../etc");
     }
 
@@ -77,13 +70,14 @@ class GroupServersTest {
         assertThat(MountTable.at(server, Path.of("/srv/my tank/data"))).isEqualTo("8:1 /srv/my tank/data");
     }
 
-    @Test
+    @Nested
     @HostTest
-    void waitsPastTheDeadlineOnlyForAServerThatIsWorking() throws Exception {
-        GroupHostLab.assumeHost();
-        try (GroupHostLab lab = new GroupHostLab("svbusy")) {
-            GroupServers servers = new GroupServers(lab.exec, dir);
-            Server server = servers.server(lab.group, "smb");
+    class InANamespace {
+        private final ServerHost host = new ServerHost(GroupServersTest.this);
+        private final Server server = servers.server(host.group, "smb");
+
+        @Test
+        void waitsPastTheDeadlineOnlyForAServerThatIsWorking() throws Exception {
             AtomicInteger waits = new AtomicInteger();
             GroupServers.Wait secondTime = call -> servers.await(server, () -> "start", () -> waits.get() > 0, call);
             GroupServers.Wait counted = call -> {
@@ -93,41 +87,27 @@ class GroupServersTest {
                     waits.incrementAndGet();
                 }
             };
-            try {
-                servers.start(server, List.of("sha256sum", "/dev/zero"), List.of(), GroupHostLab.call(20));
-                assertThat(servers.whileBusy(server, GroupHostLab.call(3), counted)
-                                .left())
-                        .isPositive();
-                servers.stop(server, Duration.ZERO, GroupHostLab.call(20));
+            servers.start(server, List.of("sha256sum", "/dev/zero"), List.of(), call());
+            assertThat(servers.whileBusy(server, call(3), counted).left()).isPositive();
+            servers.stop(server, Duration.ZERO, call());
 
-                // The main process has work, but shares one processor with processes that take nearly all of its time.
-                waits.set(0);
-                String starved = "taskset -pc \"$(cut -d ' ' -f 39 /proc/$$/stat)\" $$; "
-                        + "sha256sum /dev/zero & sha256sum /dev/zero & exec chrt --idle 0 sha256sum /dev/zero";
-                servers.start(server, List.of("sh", "-c", starved), List.of(), GroupHostLab.call(20));
-                assertThat(servers.whileBusy(server, GroupHostLab.call(3), counted)
-                                .left())
-                        .isPositive();
-                servers.stop(server, Duration.ZERO, GroupHostLab.call(20));
+            // The main process has work, but shares one processor with processes that take nearly all of its time.
+            waits.set(0);
+            String starved = "taskset -pc \"$(cut -d ' ' -f 39 /proc/$$/stat)\" $$; "
+                    + "sha256sum /dev/zero & sha256sum /dev/zero & exec chrt --idle 0 sha256sum /dev/zero";
+            servers.start(server, List.of("sh", "-c", starved), List.of(), call());
+            assertThat(servers.whileBusy(server, call(3), counted).left()).isPositive();
+            servers.stop(server, Duration.ZERO, call());
 
-                waits.set(0);
-                servers.start(server, List.of("sleep", "600"), List.of(), GroupHostLab.call(20));
-                assertThatThrownBy(() -> servers.whileBusy(server, GroupHostLab.call(3), counted))
-                        .isInstanceOf(HostException.class);
-            } finally {
-                servers.stop(server, Duration.ZERO, GroupHostLab.call(20));
-            }
+            waits.set(0);
+            servers.start(server, List.of("sleep", "600"), List.of(), call());
+            assertThatThrownBy(() -> servers.whileBusy(server, call(3), counted))
+                    .isInstanceOf(HostException.class);
         }
-    }
 
-    @Test
-    @HostTest
-    void aServerThatEndsAtOnceSaysWhy() throws Exception {
-        GroupHostLab.assumeHost();
-        try (GroupHostLab lab = new GroupHostLab("svends")) {
-            GroupServers servers = new GroupServers(lab.exec, dir);
-            Server server = servers.server(lab.group, "smb");
-            Call call = GroupHostLab.call(20);
+        @Test
+        void aServerThatEndsAtOnceSaysWhy() throws Exception {
+            Call call = call();
             servers.start(server, List.of("ls", "/no/such/folder"), List.of(), call);
             assertThatThrownBy(() -> servers.awaitListening(server, 445, call))
                     .hasMessageContaining("exited before it could listen on port 445")
@@ -135,17 +115,12 @@ class GroupServersTest {
             servers.start(server, List.of("printf", "caf\\351 is no UTF-8"), List.of(), call);
             assertThatThrownBy(() -> servers.awaitListening(server, 445, call)).hasMessageContaining("is no UTF-8");
         }
-    }
 
-    @Test
-    @HostTest
-    void oneThatABusyMachineStartsLateIsWaitedFor() throws Exception {
-        GroupHostLab.assumeHost();
-        assumeTrue(Exec.find("socat").isPresent(), "skipped: socat is missing (apt-get install socat)");
-        try (GroupHostLab lab = new GroupHostLab("svlate")) {
-            GroupServers servers = new GroupServers(lab.exec, dir);
-            Server server = servers.server(lab.group, "smb");
-            Call call = GroupHostLab.call(30);
+        @Test
+        void oneThatABusyMachineStartsLateIsWaitedFor() throws Exception {
+            require("socat");
+
+            Call call = call();
             CompletableFuture<Void> waits = CompletableFuture.runAsync(() -> {
                 try {
                     servers.awaitListening(server, 445, call);
@@ -158,21 +133,14 @@ class GroupServersTest {
             waits.get(30, TimeUnit.SECONDS);
             servers.stop(server, Duration.ofSeconds(2), call);
         }
-    }
 
-    @Test
-    @HostTest
-    void theEndOfAServerIsToldButNotThatOfWhatItDoesForAClient() throws Exception {
-        GroupHostLab.assumeHost();
-        try (GroupHostLab lab = new GroupHostLab("svtold")) {
-            GroupServers servers = new GroupServers(lab.exec, dir);
+        @Test
+        void theEndOfAServerIsToldButNotThatOfWhatItDoesForAClient() throws Exception {
             BlockingQueue<String> told = new LinkedBlockingQueue<>();
             servers.whenEnded(told::add);
-            Server server = servers.server(lab.group, "smb");
             Path forks = Files.writeString(dir.resolve("forks"), "while :; do sleep 1000; done\n");
-            servers.start(server, List.of("/bin/sh", forks.toString()), List.of(), GroupHostLab.call(5));
-            org.awaitility.Awaitility.await()
-                    .until(() -> servers.processes(server).size() == 2);
+            servers.start(server, List.of("/bin/sh", forks.toString()), List.of(), call());
+            until(() -> servers.processes(server).size() == 2);
 
             List<ProcessHandle> both = servers.processes(server);
             ProcessHandle child = both.stream()
@@ -180,65 +148,43 @@ class GroupServersTest {
                     .findFirst()
                     .orElseThrow();
             child.destroyForcibly();
-            org.awaitility.Awaitility.await()
-                    .until(() -> servers.processes(server).size() == 2 && !child.isAlive());
+            until(() -> servers.processes(server).size() == 2 && !child.isAlive());
             assertThat(told.poll(6, TimeUnit.SECONDS)).isNull();
 
-            servers.stop(server, Duration.ofSeconds(2), GroupHostLab.call(5));
-            assertThat(told.poll(10, TimeUnit.SECONDS)).isEqualTo(lab.group);
+            servers.stop(server, Duration.ofSeconds(2), call());
+            assertThat(told.poll(10, TimeUnit.SECONDS)).isEqualTo(host.group);
             assertThat(told.poll(1, TimeUnit.SECONDS)).isNull();
         }
-    }
 
-    @Test
-    @HostTest
-    void whatIgnoresATermIsKilledAndNothingIsLeft() throws Exception {
-        GroupHostLab.assumeHost();
-        try (GroupHostLab lab = new GroupHostLab("svstub")) {
-            GroupServers servers = new GroupServers(lab.exec, dir);
-            Server server = servers.server(lab.group, "smb");
+        @Test
+        void whatIgnoresATermIsKilledAndNothingIsLeft() throws Exception {
             Path stubborn = Files.writeString(dir.resolve("stubborn"), "trap '' TERM; while :; do sleep 1; done\n");
-            servers.start(server, List.of("/bin/sh", stubborn.toString()), List.of(), GroupHostLab.call(5));
-            org.awaitility.Awaitility.await()
-                    .until(() -> servers.processes(server).size() == 2);
-            servers.stop(server, Duration.ofMillis(100), GroupHostLab.call(5));
-            assertThat(lab.processes()).isEmpty();
+            servers.start(server, List.of("/bin/sh", stubborn.toString()), List.of(), call());
+            until(() -> servers.processes(server).size() == 2);
+            servers.stop(server, Duration.ofMillis(100), call());
+            assertThat(host.processes()).isEmpty();
             assertThat(server.folder()).doesNotExist();
         }
-    }
 
-    @Test
-    @HostTest
-    void aServerIsNotStartedWhileItsPortStillAcceptsConnections() throws Exception {
-        GroupHostLab.assumeHost();
-        try (GroupHostLab lab = new GroupHostLab("svport")) {
-            GroupServers servers = new GroupServers(lab.exec, dir);
-            Server server = servers.server(lab.group, "smb");
+        @Test
+        void aServerIsNotStartedWhileItsPortStillAcceptsConnections() throws Exception {
             List<String> command = List.of("sleep", "600");
-            try (ServerSocket previous =
-                    Namespace.of(lab.group).call(() -> new ServerSocket(445, 1000), GroupHostLab.call(20))) {
-                assertThatThrownBy(() -> servers.start(
-                                server, previous.getLocalPort(), command, List.of(), GroupHostLab.call(1)))
+            try (ServerSocket previous = Namespace.of(host.group).call(() -> new ServerSocket(445, 1000), call())) {
+                assertThatThrownBy(() -> servers.start(server, previous.getLocalPort(), command, List.of(), call(1)))
                         .isInstanceOf(HostException.class);
                 assertThat(servers.processes(server)).isEmpty();
             }
-            servers.start(server, 445, command, List.of(), GroupHostLab.call(20));
+            servers.start(server, 445, command, List.of(), call());
             assertThat(servers.processes(server)).hasSize(1);
-            servers.stop(server, Duration.ZERO, GroupHostLab.call(20));
+            servers.stop(server, Duration.ZERO, call());
         }
-    }
 
-    @Test
-    @HostTest
-    void aServerThatIsStoppedRightAfterItsStartLeavesNoProcess() throws Exception {
-        GroupHostLab.assumeHost();
-        try (GroupHostLab lab = new GroupHostLab("svsoon")) {
-            GroupServers servers = new GroupServers(lab.exec, dir);
-            Server server = servers.server(lab.group, "smb");
-            servers.start(server, List.of("sleep", "600"), List.of(), GroupHostLab.call(20));
+        @Test
+        void aServerThatIsStoppedRightAfterItsStartLeavesNoProcess() throws Exception {
+            servers.start(server, List.of("sleep", "600"), List.of(), call());
             assertThat(servers.processes(server)).isNotEmpty();
-            servers.stop(server, Duration.ZERO, GroupHostLab.call(20));
-            assertThat(lab.processes()).isEmpty();
+            servers.stop(server, Duration.ZERO, call());
+            assertThat(host.processes()).isEmpty();
         }
     }
 }

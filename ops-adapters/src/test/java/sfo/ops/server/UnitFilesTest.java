@@ -1,14 +1,13 @@
 package sfo.ops.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.ops.Sandbox.call;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 
 class UnitFilesTest {
@@ -29,7 +28,7 @@ class UnitFilesTest {
                         new Exec(argv -> List.of("echo", shown)),
                         "db.service",
                         List.of(host.resolve("volume")),
-                        Call.within(Duration.ofSeconds(30))))
+                        call()))
                 .containsExactly(host.resolve("bin/db"), host.resolve("required"));
     }
 }

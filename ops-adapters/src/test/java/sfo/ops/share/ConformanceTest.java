@@ -1,15 +1,12 @@
 package sfo.ops.share;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static sfo.ops.share.GroupHostLab.ADDRESS;
-import static sfo.ops.share.GroupHostLab.call;
+import static sfo.ops.share.ServerHost.ADDRESS;
 
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
@@ -17,28 +14,26 @@ import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import sfo.ops.Samples;
+import sfo.ops.Sandbox;
 import sfo.ops.exec.Exec;
 import sfo.ops.iscsi.IscsiServerAdapter;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
-import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.ServerSettings;
-import sfo.protocol.model.Share;
-import sfo.protocol.plan.Resource.IscsiServer;
-import sfo.protocol.plan.Resource.SmbServer;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
 /** The test suites of Samba and libiscsi pass on a group's servers whatever they pass on plain ones with the same features. */
 @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock("group hosts")
 @LongTest
 @HostTest
-class ConformanceTest {
+@Execution(ExecutionMode.SAME_THREAD)
+class ConformanceTest extends Sandbox {
     private static final List<String> SMB_SUITES = List.of(
             "create",
             "read",
@@ -62,19 +57,15 @@ class ConformanceTest {
     private static final String IQN = IscsiTarget.iqn("g1", "vm");
     private static final long LUN_BYTES = 64L << 20;
 
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path dir;
-
     @Test
     void smbtortureFindsNothingWorseThanOnPlainSamba() throws Exception {
-        GroupHostLab.assumeHost("smbd", "smbtorture");
+        require("smbd", "smbtorture");
         compare("smbtorture", 100, () -> torture(true), () -> torture(false));
     }
 
     @Test
     void iscsiTestCuFindsNothingWorseThanOnPlainTgt() throws Exception {
-        GroupHostLab.assumeHost("tgtd", "iscsi-test-cu");
+        require("tgtd", "iscsi-test-cu");
         compare("iscsi-test-cu", 150, () -> testCu(true), () -> testCu(false));
     }
 
@@ -92,49 +83,34 @@ class ConformanceTest {
     }
 
     private Set<String> torture(boolean plain) throws Exception {
-        try (GroupHostLab lab = new GroupHostLab(plain ? "plain" : "ours")) {
-            Path volume =
-                    Files.createDirectories(dir.resolve(lab.group + "/data")).resolveSibling("");
-            GroupServers servers = new GroupServers(lab.exec, dir.resolve("run"));
-            Map<String, String> features = Map.of("force user", "root", "vfs objects", "acl_xattr streams_xattr");
-            if (plain) {
-                startPlainSamba(servers, servers.server(lab.group, "smb"), volume, features);
-            } else {
-                Share share = new Share("s", Share.Protocol.SMB, "tank", "", false, true, List.of(), 1, features);
-                new SmbServerAdapter(lab.exec, servers)
-                        .apply(
-                                new SmbServer(
-                                        lab.group,
-                                        List.of(share),
-                                        GroupHostLab.mounts(volume),
-                                        volume + "/.sfo",
-                                        Optional.empty(),
-                                        Optional.of(ServerSettings.DEFAULT),
-                                        List.of()),
-                                call(60));
-            }
-            lab.open();
-            Set<String> passed = new TreeSet<>();
-            for (String suite : SMB_SUITES) {
-                Exec.Output output = lab.exec.run(
-                        call(300),
-                        lab.atClient(
-                                "smbtorture",
-                                "-s",
-                                "/dev/null",
-                                "--basedir=" + volume,
-                                "--seed=1",
-                                "-U%",
-                                "//" + ADDRESS + "/s",
-                                "smb2." + suite),
-                        "");
-                Pattern.compile("(?m)^success: (.*)$")
-                        .matcher(output.out())
-                        .results()
-                        .forEach(test -> passed.add(suite + "." + test.group(1)));
-            }
-            return passed;
+        ServerHost host = new ServerHost(plain ? "p" : "", this);
+        Path volume = host.volume;
+        Files.createDirectory(volume.resolve("data"));
+        GroupServers servers = host.servers("run");
+        Map<String, String> features = Map.of("force user", "root", "vfs objects", "acl_xattr streams_xattr");
+        if (plain) {
+            startPlainSamba(servers, servers.server(host.group, "smb"), volume, features);
+        } else {
+            host.serveSmb(ServerSettings.DEFAULT, List.of(Samples.guestShare("s", 1, "", features)));
         }
+        host.open();
+        Set<String> passed = new TreeSet<>();
+        for (String suite : SMB_SUITES) {
+            Exec.Output output = host.client(
+                    "smbtorture",
+                    "-s",
+                    "/dev/null",
+                    "--basedir=" + volume,
+                    "--seed=1",
+                    "-U%",
+                    "//" + ADDRESS + "/s",
+                    "smb2." + suite);
+            Pattern.compile("(?m)^success: (.*)$")
+                    .matcher(output.out())
+                    .results()
+                    .forEach(test -> passed.add(suite + "." + test.group(1)));
+        }
+        return passed;
     }
 
     private static void startPlainSamba(GroupServers servers, Server server, Path volume, Map<String, String> features)
@@ -153,65 +129,54 @@ class ConformanceTest {
                 server,
                 List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + file),
                 List.of(volume),
-                call(60));
-        servers.awaitListening(server, 445, call(60));
+                call());
+        servers.awaitListening(server, 445, call());
     }
 
     private Set<String> testCu(boolean plain) throws Exception {
-        try (GroupHostLab lab = new GroupHostLab(plain ? "plain" : "ours")) {
-            Path volume = Files.createDirectories(dir.resolve(lab.group));
-            try (RandomAccessFile file =
-                    new RandomAccessFile(volume.resolve("lun").toFile(), "rw")) {
-                file.setLength(LUN_BYTES);
-            }
-            GroupServers servers = new GroupServers(lab.exec, dir.resolve("run"));
-            if (plain) {
-                startPlainTgt(lab, servers, volume);
-            } else {
-                Lun lun = new Lun(1, "tank", "lun", LUN_BYTES, "5e71a1f1");
-                IscsiTarget target = new IscsiTarget("vm", IQN, 1, List.of(lun), List.of(), List.of());
-                new IscsiServerAdapter(servers)
-                        .apply(new IscsiServer(lab.group, List.of(target), GroupHostLab.mounts(volume)), call(60));
-            }
-            lab.open();
-            Set<String> passed = new TreeSet<>();
-            // One run for each suite, because some leave the tool with a wrong idea of the LUN's size.
-            for (String suite : lab.client("iscsi-test-cu", "--list")
-                    .out()
-                    .lines()
-                    .filter(name -> name.matches("ALL\\.\\w+"))
-                    .toList()) {
-                String report = lab.exec
-                        .run(
-                                call(120),
-                                lab.atClient(
-                                        "iscsi-test-cu",
-                                        "--dataloss",
-                                        "--test=" + suite,
-                                        "iscsi://" + ADDRESS + "/" + IQN + "/1"),
-                                "")
-                        .out();
-                for (String test : report.split("\n  Test: ")) {
-                    if (Pattern.compile("(?m)(^|\\.\\.\\.)passed").matcher(test).find()) {
-                        passed.add(suite + "." + test.split(" ")[0]);
-                    }
+        ServerHost host = new ServerHost(plain ? "p" : "", this);
+        Path volume = host.volume;
+
+        sparseFile(volume.resolve("lun"), LUN_BYTES);
+        GroupServers servers = host.servers("run");
+        if (plain) {
+            startPlainTgt(host, servers, volume);
+        } else {
+            Lun lun = new Lun(1, "tank", "lun", LUN_BYTES, "5e71a1f1");
+            IscsiTarget target = new IscsiTarget("vm", IQN, 1, List.of(lun), List.of(), List.of());
+            new IscsiServerAdapter(servers).apply(host.iscsiServer(target), call());
+        }
+        host.open();
+        Set<String> passed = new TreeSet<>();
+        // One run for each suite, because some leave the tool with a wrong idea of the LUN's size.
+        for (String suite : host.client("iscsi-test-cu", "--list")
+                .out()
+                .lines()
+                .filter(name -> name.matches("ALL\\.\\w+"))
+                .toList()) {
+            String report = host.client(
+                            "iscsi-test-cu", "--dataloss", "--test=" + suite, "iscsi://" + ADDRESS + "/" + IQN + "/1")
+                    .out();
+            for (String test : report.split("\n  Test: ")) {
+                if (Pattern.compile("(?m)(^|\\.\\.\\.)passed").matcher(test).find()) {
+                    passed.add(suite + "." + test.split(" ")[0]);
                 }
             }
-            return passed;
         }
+        return passed;
     }
 
-    private static void startPlainTgt(GroupHostLab lab, GroupServers servers, Path volume) throws Exception {
-        Server server = servers.server(lab.group, "iscsi");
+    private static void startPlainTgt(ServerHost host, GroupServers servers, Path volume) throws Exception {
+        Server server = servers.server(host.group, "iscsi");
         String socket = "TGT_IPC_SOCKET=" + server.file("control");
-        servers.start(server, List.of("env", socket, "tgtd", "--foreground"), List.of(volume), call(60));
-        servers.awaitListening(server, 3260, call(60));
+        servers.start(server, List.of("env", socket, "tgtd", "--foreground"), List.of(volume), call());
+        servers.awaitListening(server, 3260, call());
         for (String request : List.of(
                 "--op new --mode target -T " + IQN,
                 "--op new --mode logicalunit --lun 1 -b " + volume.resolve("lun"),
                 "--op update --mode logicalunit --lun 1 --params thin_provisioning=1",
                 "--op bind --mode target -I ALL")) {
-            lab.exec.need(call(60), ("env " + socket + " tgtadm --lld iscsi --tid 1 " + request).split(" "));
+            EXEC.need(call(), ("env " + socket + " tgtadm --lld iscsi --tid 1 " + request).split(" "));
         }
     }
 }

@@ -1,5 +1,6 @@
 package sfo.ops.share;
 
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -8,7 +9,7 @@ import java.util.Objects;
 public final class Golden {
     private Golden() {}
 
-    public static String read(String name) throws java.io.IOException {
+    public static String read(String name) throws IOException {
         try (InputStream in = Objects.requireNonNull(Golden.class.getResourceAsStream(name), name)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }

@@ -1,57 +1,35 @@
 package sfo.ops.network.gate;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LifeProbe;
-import sfo.ops.exec.Exec;
-import sfo.ops.network.Lan;
-import sfo.ops.network.Namespace;
+import sfo.ops.network.TestNetwork;
 import sfo.testing.HostTest;
 
 /** The gate on appliance a, as appliance b sees it on the network. */
-@Timeout(120)
-@ResourceLock("lan")
 @HostTest
-class AddressGateTest {
-    private static final InetAddress V4 = Lan.address(Lan.V4);
-    private static final InetAddress V6 = Lan.address(Lan.V6);
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+class AddressGateTest extends Sandbox {
+    private static final InetAddress V4 = TestNetwork.address(TestNetwork.V4);
+    private static final InetAddress V6 = TestNetwork.address(TestNetwork.V6);
 
-    private Lan lan;
-    private Path file;
-    private AddressGate gate;
+    private final TestNetwork lan = new TestNetwork(this);
+    private final Path file = dir.resolve("gate.nft");
+    private AddressGate gate = new AddressGate(EXEC, lan.a, file);
 
     @BeforeEach
-    void up(@TempDir Path directory) throws Exception {
-        assumeTrue(Exec.find("nft").isPresent(), "skipped: the command nft (apt-get install nftables)");
-        lan = new Lan();
-        file = directory.resolve("gate.nft");
-        gate = new AddressGate(lan.exec, Namespace.named(Lan.A), file);
-    }
-
-    @AfterEach
-    void down() throws Exception {
-        if (lan != null) {
-            gate.close();
-            lan.close();
-        }
+    void requireNft() {
+        require("nft");
+        atEnd(() -> gate.close());
     }
 
     @Test
@@ -61,10 +39,10 @@ class AddressGateTest {
         assertThat(answering()).isEmpty();
 
         keep(V4);
-        await().atMost(LIMIT).until(() -> answering().equals(List.of(V6)));
+        until(() -> answering().equals(List.of(V6)));
 
         keep();
-        await().atMost(LIMIT).until(() -> answering().equals(List.of(V4, V6)));
+        until(() -> answering().equals(List.of(V4, V6)));
         assertThat(nft("list ruleset")).isEmpty();
         assertThat(file).doesNotExist();
     }
@@ -75,7 +53,7 @@ class AddressGateTest {
         String rules = nft("list ruleset");
         for (String damage : List.of("flush ruleset", "flush chain inet sfo_addresses out", "flush ruleset")) {
             nft(damage);
-            await().atMost(LIMIT).until(() -> nft("list ruleset").equals(rules));
+            until(() -> nft("list ruleset").equals(rules));
         }
     }
 
@@ -88,20 +66,20 @@ class AddressGateTest {
         assignAddresses();
         assertThat(answering()).isEmpty();
 
-        gate = new AddressGate(lan.exec, Namespace.named(Lan.A), file);
+        gate = new AddressGate(EXEC, lan.a, file);
         assertThat(keep(V4, V6)).isEqualTo(new AddressGate.State(Set.of(V4, V6), ""));
         assertThat(answering()).isEmpty();
     }
 
     @Test
     void addressThatTheHostAlreadyUsesIsNotCutOff() throws Exception {
-        InetAddress own = Lan.address("10.77.0.11");
+        InetAddress own = TestNetwork.address("10.77.0.11");
         assertThat(keep(own, V4))
                 .isEqualTo(new AddressGate.State(Set.of(V4), "the host itself uses 10.77.0.11/24 on eth0"));
-        assertThat(nft("list ruleset")).contains(Lan.V4).doesNotContain("10.77.0.11");
+        assertThat(nft("list ruleset")).contains(TestNetwork.V4).doesNotContain("10.77.0.11");
 
-        lan.act(Namespace.named(Lan.A), List.of("addr del 10.77.0.11/24 dev eth0"), Lan.call());
-        assertThat(gate.update(Lan.call())).isEqualTo(new AddressGate.State(Set.of(own, V4), ""));
+        ip(lan.a, "addr del 10.77.0.11/24 dev eth0");
+        assertThat(gate.update(call())).isEqualTo(new AddressGate.State(Set.of(own, V4), ""));
     }
 
     @Test
@@ -111,43 +89,38 @@ class AddressGateTest {
                 .map(line -> line.substring(line.indexOf('"') + 1, line.lastIndexOf('"')))
                 .findFirst()
                 .orElseThrow()
-                .replace("%i", Lan.V4));
+                .replace("%i", TestNetwork.V4));
         keep(V4, V6);
         assignAddresses();
         keep();
-        await().atMost(LIMIT).until(() -> answering().equals(List.of(V6)));
+        until(() -> answering().equals(List.of(V6)));
     }
 
     @Test
     void failureToStoreIsReportedAndTheRulesAreStillLoaded() throws Exception {
         Files.createDirectory(file.resolveSibling("gate.nft.new"));
         assertThat(keep(V4).problem()).startsWith("cannot update " + file);
-        assertThat(nft("list ruleset")).contains(Lan.V4);
+        assertThat(nft("list ruleset")).contains(TestNetwork.V4);
     }
 
     private AddressGate.State keep(InetAddress... addresses) {
         gate.keep(Set.of(addresses));
-        return gate.update(Lan.call());
+        return gate.update(call());
     }
 
     private void assignAddresses() throws HostException {
-        lan.act(
-                Namespace.named(Lan.A),
-                List.of("addr add " + Lan.V4 + "/24 dev eth0", "addr add " + Lan.V6 + "/64 dev eth0 nodad"),
-                Lan.call());
+        ip(lan.a, "addr add " + TestNetwork.V4 + "/24 dev eth0", "addr add " + TestNetwork.V6 + "/64 dev eth0 nodad");
     }
 
     /** By ARP, neighbour discovery or ICMP echo. */
     private List<InetAddress> answering() throws HostException {
-        return lan.network("b").probe().probe(List.of(V4, V6), Optional.of("eth0"), Lan.call()).stream()
+        return lan.network("b").probe().probe(List.of(V4, V6), Optional.of("eth0"), call()).stream()
                 .filter(LifeProbe.Finding::answered)
                 .map(LifeProbe.Finding::address)
                 .toList();
     }
 
-    private String nft(String... arguments) throws HostException {
-        List<String> argv = new ArrayList<>(List.of("ip", "netns", "exec", Lan.A, "nft"));
-        argv.addAll(List.of(arguments));
-        return lan.exec.need(Lan.call(), argv, "");
+    private String nft(String... arguments) {
+        return run(in(lan.a), "nft", List.of(arguments));
     }
 }

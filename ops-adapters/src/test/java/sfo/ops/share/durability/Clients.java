@@ -1,7 +1,7 @@
 package sfo.ops.share.durability;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static sfo.ops.share.GroupHostLab.ADDRESS;
+import static sfo.ops.Sandbox.in;
+import static sfo.ops.share.ServerHost.ADDRESS;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,7 +13,9 @@ import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import sfo.ops.exec.Exec;
+import sfo.ops.Sandbox;
+import sfo.ops.share.ServerHost;
+import sfo.protocol.model.IscsiTarget;
 
 /** Makes random changes through real clients, and keeps a model of what the servers acknowledged. */
 final class Clients implements AutoCloseable {
@@ -61,19 +63,19 @@ final class Clients implements AutoCloseable {
     /** The properties that the clients have set, by path. Hard links share one map. */
     final SortedMap<String, Map<String, String>> model = new TreeMap<>();
 
-    final byte[] lun = new byte[ServedDisk.LUN_BYTES];
+    final byte[] lun = new byte[(int) ServerHost.LUN_BYTES];
 
-    private final ServedDisk disk;
+    private final ServerHost host;
     private final Random random;
     private final LibNfs version3;
     private final LibNfs version4;
     private int names;
 
-    Clients(ServedDisk disk, Random random) throws Exception {
-        this.disk = disk;
+    Clients(ServerHost host, Random random) throws Exception {
+        this.host = host;
         this.random = random;
-        version3 = new LibNfs(disk.lab, "/n", 3);
-        version4 = new LibNfs(disk.lab, "/n", 4);
+        version3 = new LibNfs(host, "/n", 3);
+        version4 = new LibNfs(host, "/n", 4);
     }
 
     /** Creates enough for any change to have something to work on. */
@@ -104,7 +106,7 @@ final class Clients implements AutoCloseable {
     private void bySmb(Change change) throws Exception {
         String fresh = freshPath();
         String text = change == Change.SMB_CREATE_EMPTY || change == Change.SMB_TRUNCATE ? "" : text();
-        String put = "put " + Files.writeString(disk.folder.resolve("local"), text) + " ";
+        String put = "put " + Files.writeString(host.volume.resolveSibling("local"), text) + " ";
         switch (change) {
             case SMB_CREATE, SMB_CREATE_EMPTY -> {
                 smb(put + fresh);
@@ -245,7 +247,7 @@ final class Clients implements AutoCloseable {
     private void byIscsi(Change change) throws Exception {
         int offset = random.nextInt(16) << 16;
         int size = change == Change.ISCSI_WRITE_SAME ? (5 << 20) + 512 * random.nextInt(100) : 1 << 16;
-        String url = "iscsi://" + ADDRESS + "/" + ServedDisk.IQN + "/1";
+        String url = "iscsi://" + ADDRESS + "/" + IscsiTarget.iqn("g1", "vm") + "/1";
         int pattern = 1 + random.nextInt(100);
         // What is zeroed must not be zero before, and what follows it must stay.
         run(
@@ -269,9 +271,8 @@ final class Clients implements AutoCloseable {
         run("env", "TZ=UTC", "smbclient", "-s", "/dev/null", "-N", "//" + ADDRESS + "/s", "-c", command);
     }
 
-    private void run(String... command) throws Exception {
-        Exec.Output output = disk.lab.client(command);
-        assertThat(output.ok()).as("%s: %s", List.of(command), output).isTrue();
+    private void run(String... command) {
+        Sandbox.run(in(host.client), List.of(command));
     }
 
     private String text() {

@@ -7,8 +7,9 @@ import com.sun.jna.Pointer;
 import com.sun.jna.ptr.PointerByReference;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
+import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 
 /** A mount by libnfs, whose command-line tools can only copy files. */
 final class LibNfs implements AutoCloseable {
@@ -18,15 +19,14 @@ final class LibNfs implements AutoCloseable {
     private final NativeLibrary library = NativeLibrary.getInstance("nfs");
     private final Pointer context = library.getFunction("nfs_init_context").invokePointer(new Object[0]);
 
-    LibNfs(GroupHostLab lab, String export, int version) throws HostException {
+    LibNfs(ServerHost host, String export, int version) throws HostException {
         call("nfs_set_version", version);
-        lab.clientNetwork()
-                .call(
-                        () -> {
-                            call("nfs_mount", GroupHostLab.ADDRESS, export);
-                            return version;
-                        },
-                        GroupHostLab.call(30));
+        host.client.call(
+                () -> {
+                    call("nfs_mount", ServerHost.ADDRESS, export);
+                    return version;
+                },
+                Sandbox.call());
     }
 
     /** Calls a function that takes the context first, and requires it to succeed. */

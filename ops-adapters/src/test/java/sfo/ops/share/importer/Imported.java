@@ -1,6 +1,7 @@
 package sfo.ops.share.importer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.ops.Sandbox.call;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.share.GroupHostLab;
 import sfo.protocol.control.Import;
 
 /** The result of importing configuration files that a test wrote. */
@@ -20,7 +20,7 @@ record Imported(List<Import.Item> items) {
         for (String text : texts) {
             files.add(Files.writeString(directory.resolve((files.size() + 1) + ".conf"), text.replace('~', '\n')));
         }
-        return new Imported(ShareImporter.read(files, new Exec(), GroupHostLab.call(20)));
+        return new Imported(ShareImporter.read(files, new Exec(), call()));
     }
 
     List<Import.Found> shares() {

@@ -3,11 +3,11 @@ package sfo.ops.share.importer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static sfo.ops.Sandbox.call;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import sfo.ops.api.Call;
+import sfo.ops.Samples;
 import sfo.ops.exec.Exec;
 import sfo.ops.share.nfs.NfsConf;
 import sfo.ops.share.smb.SmbConf;
@@ -178,16 +178,7 @@ class ShareImporterTest {
         for (Import.Found one : found(items)) {
             int id = shares.size() + 1;
             String path = one.path().substring(1);
-            shares.add(new Share(
-                    "s" + id,
-                    one.protocol(),
-                    "tank",
-                    path,
-                    one.readOnly(),
-                    one.guest(),
-                    one.clients(),
-                    id,
-                    one.options()));
+            shares.add(Samples.imported(one, "s" + id, id, path));
         }
         return shares;
     }
@@ -269,10 +260,6 @@ class ShareImporterTest {
     private static Path resource(String name) throws Exception {
         return Path.of(Objects.requireNonNull(ShareImporterTest.class.getResource(name), name)
                 .toURI());
-    }
-
-    private static Call call() {
-        return Call.within(Duration.ofSeconds(10));
     }
 
     private static List<Import.Found> found(List<Import.Item> items) {

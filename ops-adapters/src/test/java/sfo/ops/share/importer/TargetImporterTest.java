@@ -3,11 +3,11 @@ package sfo.ops.share.importer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
+import static sfo.ops.Sandbox.call;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -15,7 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.protocol.control.TargetImport;
 import sfo.protocol.model.Invalid;
@@ -166,7 +165,7 @@ class TargetImporterTest {
     void aShareImportPointsToTheTargetImport() throws IOException {
         for (String text : List.of(SAVECONFIG, target("backing-store /old/a"))) {
             Path file = Files.writeString(directory.resolve("file"), text);
-            assertThatThrownBy(() -> ShareImporter.read(file, new Exec(), Call.within(Duration.ofSeconds(10))))
+            assertThatThrownBy(() -> ShareImporter.read(file, new Exec(), call()))
                     .isInstanceOf(Invalid.class)
                     .hasMessageContaining("sfo target import");
         }

@@ -1,7 +1,8 @@
 package sfo.ops.share.nfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static sfo.ops.share.GroupHostLab.call;
+import static sfo.ops.Sandbox.call;
+import static sfo.ops.Sandbox.require;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +15,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.exec.Exec;
-import sfo.ops.share.GroupHostLab;
 import sfo.ops.share.nfs.NameService.Host;
 import sfo.protocol.control.Import;
 import sfo.protocol.model.Share;
@@ -50,23 +50,23 @@ class ClientAddressesTest {
 
     @Test
     void theSurvivorUsesStoredAddressesAndHardlyWaitsForASilentNameServer() throws Exception {
-        assertThat(agent().lookUp(server("build"), call(10))).isEqualTo(OLD);
+        assertThat(agent().lookUp(server("build"), call())).isEqualTo(OLD);
         answer = Map.of();
-        assertThat(agent().lookUp(server("build"), call(10))).isEqualTo(OLD);
+        assertThat(agent().lookUp(server("build"), call())).isEqualTo(OLD);
         assertThat(limits).containsExactly(Duration.ofSeconds(3), Duration.ofMillis(300));
     }
 
     @Test
     void aNameThatNoLongerExistsLosesItsAccess() throws Exception {
-        assertThat(agent().lookUp(server("build"), call(10))).isEqualTo(OLD);
+        assertThat(agent().lookUp(server("build"), call())).isEqualTo(OLD);
         answer = Map.of("build", List.of());
-        assertThat(agent().lookUp(server("build"), call(10))).isEqualTo(answer);
+        assertThat(agent().lookUp(server("build"), call())).isEqualTo(answer);
     }
 
     @Test
     void aChangedAddressIsNoticedInTheBackgroundAndSurvivesASlowLookup() throws Exception {
         ClientAddresses agent = agent();
-        assertThat(agent.lookUp(server("build"), call(10))).isEqualTo(OLD);
+        assertThat(agent.lookUp(server("build"), call())).isEqualTo(OLD);
         answer = NEW;
         assertThat(agent.current(server("build"))).isEqualTo(OLD);
         assertThat(background).isEmpty();
@@ -75,13 +75,13 @@ class ClientAddressesTest {
         background.forEach(Runnable::run);
         assertThat(agent.current(server("build"))).isEqualTo(NEW);
         answer = Map.of();
-        assertThat(agent.lookUp(server("build"), call(10))).isEqualTo(NEW);
+        assertThat(agent.lookUp(server("build"), call())).isEqualTo(NEW);
         assertThat(agent().current(server("build"))).isEqualTo(NEW);
     }
 
     @Test
     void addressesAndWildcardsNeedNoLookup() throws Exception {
-        assertThat(agent().lookUp(server("10.0.0.1(ro) *.example.com *"), call(10)))
+        assertThat(agent().lookUp(server("10.0.0.1(ro) *.example.com *"), call()))
                 .isEmpty();
         assertThat(limits).isEmpty();
     }
@@ -100,7 +100,7 @@ class ClientAddressesTest {
     @Test
     @HostTest
     void netgroupsAreReadFromTheFileAlthoughNsswitchListsOnlyNis() throws Exception {
-        GroupHostLab.assumeHost("getent");
+        require("getent");
         Files.writeString(dir.resolve("nsswitch.conf"), "netgroup: nis\n");
         Files.writeString(dir.resolve("netgroup"), "all lab (192.0.2.8,,) (-,bob,)\nlab (192.0.2.7,,)\n");
         List<String> ownEtc = List.of(

@@ -1,25 +1,19 @@
 package sfo.ops.share.nfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static sfo.ops.share.GroupHostLab.call;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.ops.OnOwnKernel;
+import sfo.ops.Sandbox;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
@@ -27,9 +21,8 @@ import sfo.protocol.plan.Resource.NfsServer;
 
 /** The plain kernel server serves an exports file, and both of a group's servers give the same answers for its import. */
 @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock("group hosts")
 @OnOwnKernel
-class KernelNfsImportTest {
+class KernelNfsImportTest extends Sandbox {
     private static final String PLAIN = """
             mkdir -p /run/rpc_pipefs /run/nfs
             /bin/sh "$1" exports exports.d nfs.conf nfs.conf.d
@@ -49,34 +42,15 @@ class KernelNfsImportTest {
             exec sleep infinity
             """;
 
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path dir;
+    private final ServerHost host =
+            new ServerHost(this, "ganesha.nfsd", "rpcbind", "dbus-daemon", "dbus-send", "nfs-cat", "nfs-cp", "setpriv");
 
-    @SuppressWarnings("NullAway.Init")
-    private GroupHostLab lab;
-
-    @SuppressWarnings("NullAway.Init")
-    private GroupServers servers;
-
-    @BeforeEach
-    void lab() throws Exception {
-        GroupHostLab.assumeHost("ganesha.nfsd", "rpcbind", "dbus-daemon", "dbus-send", "nfs-cat", "nfs-cp", "setpriv");
-        lab = new GroupHostLab("knfsi");
-        // The path of the D-Bus socket must be short.
-        servers = new GroupServers(lab.exec, Path.of("/run", lab.group));
-    }
-
-    @AfterEach
-    void away() throws Exception {
-        if (lab != null) {
-            lab.close();
-        }
-    }
+    /** The path of the D-Bus socket must be short. */
+    private final GroupServers servers = new GroupServers(EXEC, Path.of("/run", host.group));
 
     @Test
     void clientRulesMatchTheOriginal() throws Exception {
-        NfsComparison all = new NfsComparison(lab, dir, dir, "one/deep", "my two");
+        NfsComparison all = new NfsComparison(host, dir, dir, "one/deep", "my two");
         Files.writeString(
                 Path.of("/etc/hosts"),
                 "10.98.7.1 build.example.com build\n10.98.7.2 desk.example.com\n",
@@ -95,7 +69,7 @@ class KernelNfsImportTest {
 
     @Test
     void anNfsV4RootMatchesTheOriginal() throws Exception {
-        NfsComparison all = new NfsComparison(lab, dir, dir, "top", "top/in", "out");
+        NfsComparison all = new NfsComparison(host, dir, dir, "top", "top/in", "out");
         Map<String, String> answers = compare(all, """
                 OLD/top 10.98.7.0/25(rw,fsid=0,crossmnt)
                 OLD/top/in 10.98.7.0/25(rw)
@@ -110,9 +84,9 @@ class KernelNfsImportTest {
 
     @Test
     void aRunningKernelServerMovesAnExportToTwoNewPaths() throws Exception {
-        NfsComparison all = new NfsComparison(lab, dir, dir, "top");
-        KernelNfsAdapter kernel = new KernelNfsAdapter(lab.exec, servers);
-        kernel.apply(server(NfsExport.MOUNT_PATH, "/a"), call(60));
+        NfsComparison all = new NfsComparison(host, dir, dir, "top");
+        KernelNfsAdapter kernel = new KernelNfsAdapter(EXEC, servers);
+        kernel.apply(server(NfsExport.MOUNT_PATH, "/a"), call());
         assertThat(all.answersOf(
                         kernel, server(NfsExport.MOUNT_PATH, "/a/b", NfsExport.MOUNT_PATH_V4, "/c"), "/a/b", "/c"))
                 .containsEntry("10.98.7.1 user v3 /a/b", "top 1000:1000")
@@ -122,28 +96,31 @@ class KernelNfsImportTest {
     private NfsServer server(String... options) {
         List<Share> shares = List.of(NfsRulesTest.share(1, "old/top", "", options));
         return new NfsServer(
-                lab.group, shares, GroupHostLab.mounts(dir), dir.resolve(".sfo").toString(), true);
+                host.group,
+                shares,
+                Map.of("tank", dir.toString()),
+                dir.resolve(".sfo").toString(),
+                true);
     }
 
     private Map<String, String> compare(NfsComparison all, String exports, String... paths) throws Exception {
         Path file = all.write("exports", exports);
-        KernelNfsAdapter kernel = new KernelNfsAdapter(lab.exec, servers);
+        KernelNfsAdapter kernel = new KernelNfsAdapter(EXEC, servers);
         NfsServer onKernel = all.imported(file, true);
-        GroupServers.Server plain = servers.server(lab.group, "nfs");
+        GroupServers.Server plain = servers.server(host.group, "nfs");
         Map<String, String> original;
         try {
             String ownEtc = servers.script("own-etc.sh", plain).toString();
-            servers.start(plain, List.of("sh", "-ec", PLAIN, "sh", ownEtc, file.toString()), List.of(dir), call(60));
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() -> RunFiles.read(plain.file("output.log")).contains("ready"));
+            servers.start(plain, List.of("sh", "-ec", PLAIN, "sh", ownEtc, file.toString()), List.of(dir), call());
+            until(() -> RunFiles.read(plain.file("output.log")).contains("ready"));
             original = all.answers(paths);
         } finally {
-            kernel.revert(onKernel, Facts.NOTHING, call(60));
+            kernel.revert(onKernel, Facts.NOTHING, call());
         }
         assertThat(NfsComparison.differences(original, all.answersOf(kernel, onKernel, paths)))
                 .as("kernel server")
                 .isEmpty();
-        NfsServerAdapter ganesha = new NfsServerAdapter(lab.exec, servers);
+        NfsServerAdapter ganesha = new NfsServerAdapter(EXEC, servers);
         assertThat(NfsComparison.differences(original, all.answersOf(ganesha, all.imported(file, false), paths)))
                 .as("Ganesha")
                 .isEmpty();

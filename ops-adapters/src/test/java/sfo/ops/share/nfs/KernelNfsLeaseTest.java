@@ -1,7 +1,6 @@
 package sfo.ops.share.nfs;
 
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.ops.OnOwnKernel;
 import sfo.ops.api.Adapter;
 import sfo.ops.server.GroupServers;
@@ -9,11 +8,10 @@ import sfo.protocol.plan.Resource.NfsServer;
 
 /** The NFSv4 lease and grace period of the kernel's server. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock("group hosts")
 @OnOwnKernel
 class KernelNfsLeaseTest extends NfsLeaseContract {
     @Override
     Adapter<NfsServer> adapter() {
-        return new KernelNfsAdapter(lab.exec, new GroupServers(lab.exec, dir.resolve("run")));
+        return new KernelNfsAdapter(EXEC, new GroupServers(EXEC, dir.resolve("run")));
     }
 }

@@ -2,9 +2,8 @@ package sfo.ops.share.nfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
-import static sfo.ops.share.GroupHostLab.ADDRESS;
-import static sfo.ops.share.GroupHostLab.share;
+import static sfo.ops.Samples.nfs;
+import static sfo.ops.share.ServerHost.ADDRESS;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,48 +13,31 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.ops.OnOwnKernel;
+import sfo.ops.Samples;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.CommandsContract;
 import sfo.ops.server.GroupServers;
 import sfo.ops.share.AnsweringSharesAdapter;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringShares;
 import sfo.protocol.plan.Resource.NfsServer;
 
 /** The kernel's NFS server in a group host, with libnfs clients on the other end of the wire. */
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock("group hosts")
 @OnOwnKernel
 class KernelNfsServerTest extends CommandsContract<NfsServer> {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path dir;
-
-    @SuppressWarnings("NullAway.Init")
-    private GroupHostLab lab;
+    private final ServerHost host = new ServerHost(this, "nfs-cat", "nfs-cp");
 
     @BeforeEach
-    void lab() throws Exception {
-        GroupHostLab.assumeHost("nfs-cat", "nfs-cp");
-        lab = new GroupHostLab("knfs");
-        for (String folder : List.of("one", "two")) {
-            Path path = Files.createDirectories(dir.resolve("vol").resolve(folder));
-            Files.writeString(path.resolve("hello"), "hello from " + folder);
-        }
+    void createFiles() {
+        host.createFiles();
     }
 
     @AfterEach
-    void away() throws Exception {
-        if (lab != null) {
-            adapter().revert(resource(), Facts.NOTHING, call());
-            lab.close();
-        }
+    void stopServer() throws Exception {
+        adapter().revert(resource(), Facts.NOTHING, call());
     }
 
     @Override
@@ -64,16 +46,7 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
     }
 
     private NfsServer server(Share... shares) {
-        return new NfsServer(
-                lab.group,
-                List.of(shares),
-                GroupHostLab.mounts(dir.resolve("vol")),
-                dir.resolve("vol/.sfo").toString(),
-                true);
-    }
-
-    private static Share nfs(String name, int id, String path) {
-        return share(name, Share.Protocol.NFS, id, path);
+        return new NfsServer(host.group, List.of(shares), host.mounts(), host.state(), true);
     }
 
     @Override
@@ -85,17 +58,17 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
     @Override
     protected void halfApply() throws Exception {
         apply();
-        Files.delete(dir.resolve("a/servers/" + lab.group + "/nfs/ready"));
+        Files.delete(dir.resolve("a/servers/" + host.group + "/nfs/ready"));
     }
 
     @Override
     protected void takeAway() throws Exception {
-        exec.need(call(), "pkill", "--ns", lab.processes().get(0), "--nslist", "mnt", "rpc.mountd");
-        await().until(() -> !holds());
+        run("pkill", "--ns", host.processes().get(0), "--nslist", "mnt", "rpc.mountd");
+        until(() -> !holds());
     }
 
     private String get(String path, int version) throws Exception {
-        return lab.client("nfs-cat", "nfs://" + ADDRESS + "/" + path + "?version=" + version)
+        return host.client("nfs-cat", "nfs://" + ADDRESS + "/" + path + "?version=" + version)
                 .out();
     }
 
@@ -107,26 +80,26 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
                 new Share("look", Share.Protocol.NFS, "tank", "one", true, false, List.of("10.98.7.0/24"), 3, Map.of());
         NfsServer server = server(nfs("one", 1, "one"), limited, look);
         adapter().apply(server, call());
-        new AnsweringSharesAdapter(exec).apply(new AnsweringShares(lab.group, server.shares(), ADDRESS), call());
-        lab.open();
+        new AnsweringSharesAdapter(exec).apply(new AnsweringShares(host.group, server.shares(), ADDRESS), call());
+        host.open();
         assertThat(get("one/hello", 3)).isEqualTo("hello from one");
         assertThat(get("one/hello", 4)).isEqualTo("hello from one");
         assertThat(get("look/hello", 3)).isEqualTo("hello from one");
         assertThat(get("limited/hello", 3)).isEmpty();
         Path local = Files.writeString(dir.resolve("local"), "written by a client");
-        assertThat(lab.client("nfs-cp", local.toString(), "nfs://" + ADDRESS + "/one/new")
+        assertThat(host.client("nfs-cp", local.toString(), "nfs://" + ADDRESS + "/one/new")
                         .ok())
                 .isTrue();
         assertThat(dir.resolve("vol/one/new")).hasContent("written by a client");
-        assertThat(lab.client("nfs-cp", local.toString(), "nfs://" + ADDRESS + "/look/new")
+        assertThat(host.client("nfs-cp", local.toString(), "nfs://" + ADDRESS + "/look/new")
                         .ok())
                 .isFalse();
 
-        List<String> processes = lab.processes();
-        exec.need(call(), "sed", "-i", "$a # the host's own is replaced", "/etc/exports");
+        List<String> processes = host.processes();
+        run("sed", "-i", "$a # the host's own is replaced", "/etc/exports");
         NfsServer after = server(nfs("one", 1, "one"), nfs("look", 3, "two"), nfs("more", 4, "two"));
         adapter().apply(after, call());
-        assertThat(lab.processes()).isEqualTo(processes);
+        assertThat(host.processes()).isEqualTo(processes);
         assertThat(get("look/hello", 4)).isEqualTo("hello from two");
         assertThat(get("more/hello", 3)).isEqualTo("hello from two");
         assertThat(get("limited/hello", 3)).isEmpty();
@@ -136,19 +109,18 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
     @Test
     void manyExportsAreAsFewProcessesAsOne() throws Exception {
         apply();
-        int processes = lab.processes().size();
+        int processes = host.processes().size();
         Share[] many = IntStream.rangeClosed(1, 100)
                 .mapToObj(i -> nfs("share" + i, i, "one"))
                 .toArray(Share[]::new);
         adapter().apply(server(many), call());
-        assertThat(lab.processes()).hasSize(processes);
-        new AnsweringSharesAdapter(exec).apply(new AnsweringShares(lab.group, List.of(many), ADDRESS), call());
+        assertThat(host.processes()).hasSize(processes);
+        new AnsweringSharesAdapter(exec).apply(new AnsweringShares(host.group, List.of(many), ADDRESS), call());
     }
 
     @Test
     void whatTheKernelHasNoWordForIsRefusedByItsName() {
-        Share share = new Share(
-                "one", Share.Protocol.NFS, "tank", "one", false, false, List.of(), 1, Map.of("MaxRead", "65536"));
+        Share share = Samples.export("one", 1, "one", Map.of("MaxRead", "65536"));
         assertThatThrownBy(() -> adapter().apply(server(share), call()))
                 .hasMessageContaining(
                         "share one, MaxRead = '65536': the kernel NFS server does not support this option");

@@ -6,8 +6,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
+import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 
 /** An NFSv4.1 client (RFC 8881) that locks one file, and is silent between calls. Results are NFS status codes. */
 final class Nfs41Client implements AutoCloseable {
@@ -34,9 +35,8 @@ final class Nfs41Client implements AutoCloseable {
     private int[] state = new int[0];
     private int status;
 
-    Nfs41Client(GroupHostLab lab, String name) throws IOException, HostException {
-        rpc = lab.clientNetwork()
-                .call(() -> new Rpc(InetAddress.getByName(GroupHostLab.ADDRESS), 2049, 20_000), GroupHostLab.call(30));
+    Nfs41Client(ServerHost host, String name) throws IOException, HostException {
+        rpc = host.client.call(() -> new Rpc(InetAddress.getByName(ServerHost.ADDRESS), 2049, 20_000), Sandbox.call());
         ByteBuffer exchanged =
                 compound(1, out -> put(put(out, EXCHANGE_ID, 1, 2).text(name), 0, 0, 0));
         assertThat(status).isZero();

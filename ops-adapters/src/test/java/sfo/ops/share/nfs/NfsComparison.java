@@ -1,6 +1,10 @@
 package sfo.ops.share.nfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.ops.Sandbox.EXEC;
+import static sfo.ops.Sandbox.call;
+import static sfo.ops.Sandbox.holds;
+import static sfo.ops.Sandbox.ip;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,16 +16,15 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
+import sfo.ops.Samples;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.share.AnsweringSharesAdapter;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 import sfo.ops.share.importer.ShareImporter;
 import sfo.protocol.control.Import;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
-import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Resource.NfsServer;
 
 /** Asks a server the same questions as several clients and users, to compare an import with its original. */
@@ -32,7 +35,7 @@ final class NfsComparison {
     private static final Map<String, String> USERS =
             new TreeMap<>(Map.of("root", "&uid=0&gid=0", "user", "&uid=1000&gid=1000", "port", "&uid=1000&gid=1000"));
 
-    private final GroupHostLab lab;
+    private final ServerHost host;
     private final Path dir;
     private final Path old;
     private final String oldPath;
@@ -43,22 +46,19 @@ final class NfsComparison {
      *
      * @param serverRoot the directory that the original server's paths start from
      */
-    NfsComparison(GroupHostLab lab, Path dir, Path serverRoot, String... directories) throws Exception {
-        this.lab = lab;
+    NfsComparison(ServerHost host, Path dir, Path serverRoot, String... directories) throws Exception {
+        this.host = host;
         this.dir = dir;
         this.old = dir.resolve("old");
         this.oldPath = "/" + serverRoot.relativize(old);
         this.directories = List.of(directories);
-        GroupHostLab.forEveryone(dir);
         for (String name : directories) {
             Path directory = Files.createDirectories(old.resolve(name));
-            GroupHostLab.forEveryone(directory);
+            ServerHost.forEveryone(directory);
             Files.writeString(directory.resolve("hello"), name);
         }
         for (String address : CLIENTS.subList(1, CLIENTS.size())) {
-            assertThat(lab.client("ip", "addr", "add", address + "/24", "dev", "eth0")
-                            .ok())
-                    .isTrue();
+            ip(host.client, "addr add " + address + "/24 dev eth0");
         }
     }
 
@@ -70,42 +70,33 @@ final class NfsComparison {
     /** The group's server for all exports of the file, none of which may be refused. */
     NfsServer imported(Path file, boolean kernel) throws HostException {
         List<Share> shares = new ArrayList<>();
-        for (Import.Item item : ShareImporter.read(file, lab.exec, GroupHostLab.call(20))) {
+        for (Import.Item item : ShareImporter.read(file, EXEC, call())) {
             if (item instanceof Import.Found found) {
                 int id = shares.size() + 1;
                 String path = "old" + found.path().substring(oldPath.length());
-                shares.add(new Share(
-                        "s" + id,
-                        found.protocol(),
-                        "tank",
-                        path,
-                        found.readOnly(),
-                        false,
-                        found.clients(),
-                        id,
-                        found.options()));
+                shares.add(Samples.imported(found, "s" + id, id, path));
             } else {
                 assertThat(((Import.Skipped) item).what()).as("%s", item).startsWith("[global]");
             }
         }
         return new NfsServer(
-                lab.group, shares, GroupHostLab.mounts(dir), dir.resolve(".sfo").toString(), kernel);
+                host.group,
+                shares,
+                Map.of("tank", dir.toString()),
+                dir.resolve(".sfo").toString(),
+                kernel);
     }
 
     /** Serves the import, and returns its {@link #answers}. */
     Map<String, String> answersOf(Adapter<NfsServer> adapter, NfsServer server, String... paths) throws Exception {
-        lab.shut();
+        host.shut();
         try {
-            adapter.apply(server, GroupHostLab.call(60));
-            assertThat(adapter.holds(server, adapter.inspect(server, GroupHostLab.call(60))))
-                    .isTrue();
-            new AnsweringSharesAdapter(lab.exec)
-                    .apply(
-                            new Resource.AnsweringShares(lab.group, server.shares(), GroupHostLab.ADDRESS),
-                            GroupHostLab.call(60));
+            adapter.apply(server, call());
+            assertThat(holds(adapter, server)).isTrue();
+            host.verify(server.shares());
             return answers(paths);
         } finally {
-            adapter.revert(server, Facts.NOTHING, GroupHostLab.call(60));
+            adapter.revert(server, Facts.NOTHING, call());
         }
     }
 
@@ -114,12 +105,10 @@ final class NfsComparison {
      * file that the user created.
      */
     Map<String, String> answers(String... paths) throws Exception {
-        lab.open();
+        host.open();
         Map<String, String> answers = new TreeMap<>();
         for (String client : CLIENTS) {
-            assertThat(lab.client("ip", "route", "replace", GroupHostLab.ADDRESS, "dev", "eth0", "src", client)
-                            .ok())
-                    .isTrue();
+            ip(host.client, "route replace " + ServerHost.ADDRESS + " dev eth0 src " + client);
             for (String user : USERS.keySet()) {
                 for (String path : paths) {
                     for (int version : List.of(3, 4)) {
@@ -134,7 +123,7 @@ final class NfsComparison {
     }
 
     private String answer(String user, int version, String path) throws Exception {
-        String url = "nfs://" + GroupHostLab.ADDRESS + path + "/%s?version=" + version + USERS.get(user);
+        String url = "nfs://" + ServerHost.ADDRESS + path + "/%s?version=" + version + USERS.get(user);
         Exec.Output read = run(user, "nfs-cat", url.formatted("hello"));
         if (!read.ok()) {
             return "denied";
@@ -152,7 +141,7 @@ final class NfsComparison {
         Stream<String> prefix = user.equals("port")
                 ? Stream.of("setpriv", "--reuid=1000", "--regid=1000", "--clear-groups")
                 : Stream.of();
-        return lab.client(Stream.concat(prefix, Stream.of(command)).toArray(String[]::new));
+        return host.client(Stream.concat(prefix, Stream.of(command)).toArray());
     }
 
     private static String id(Path file, String attribute) throws IOException {

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import sfo.ops.Samples;
 import sfo.ops.api.HostException;
 import sfo.ops.share.Golden;
 import sfo.protocol.model.Share;
@@ -18,7 +19,7 @@ import sfo.protocol.plan.Resource.NfsServer;
 
 class NfsConfTest {
     private static Share share(String name, int id, Map<String, String> options) {
-        return new Share(name, Share.Protocol.NFS, "tank", "home", false, false, List.of(), id, options);
+        return Samples.export(name, id, "home", options);
     }
 
     private static NfsServer server(Share... shares) {

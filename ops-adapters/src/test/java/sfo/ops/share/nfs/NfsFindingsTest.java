@@ -1,6 +1,8 @@
 package sfo.ops.share.nfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.ops.Sandbox.call;
+import static sfo.ops.Sandbox.require;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,10 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import sfo.ops.Samples;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.share.GroupHostLab;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 import sfo.testing.HostTest;
@@ -29,14 +31,10 @@ class NfsFindingsTest {
 
     @BeforeEach
     void files() throws IOException {
-        GroupHostLab.assumeHost("setfacl");
+        require("setfacl");
         Files.createDirectories(volume.resolve("export/a/b"));
         Files.writeString(volume.resolve("export/a/b/file"), "");
         Files.writeString(volume.resolve("libfsalvfs.so"), "nfs4_acl_release_entry");
-    }
-
-    private static Call call() {
-        return GroupHostLab.call(30);
     }
 
     private void setfacl(String entries, String path) throws HostException {
@@ -45,13 +43,13 @@ class NfsFindingsTest {
 
     private List<Reason> findings(boolean kernel, Map<String, String> options, Map<String, String> mounts)
             throws HostException {
-        Share export = new Share("docs", Share.Protocol.NFS, "tank", "export", false, false, List.of(), 1, options);
+        Share export = Samples.export("docs", 1, "export", options);
         return new NfsFindings(List.of(volume.resolve("libfsalvfs.so")))
                 .of("a", List.of(export), kernel, mounts, call());
     }
 
     private List<Reason> findings() throws HostException {
-        return findings(false, Map.of(), GroupHostLab.mounts(volume));
+        return findings(false, Map.of(), Map.of("tank", volume.toString()));
     }
 
     @ParameterizedTest
@@ -78,8 +76,8 @@ class NfsFindingsTest {
     @Test
     void thereIsNoWarningIfAclsAreEnforcedOrDisabledOrOnAStandby() throws Exception {
         setfacl("u:2001:r", "export");
-        assertThat(findings(true, Map.of(), GroupHostLab.mounts(volume))).isEmpty();
-        assertThat(findings(false, Map.of("Disable_ACL", "true"), GroupHostLab.mounts(volume)))
+        assertThat(findings(true, Map.of(), Map.of("tank", volume.toString()))).isEmpty();
+        assertThat(findings(false, Map.of("Disable_ACL", "true"), Map.of("tank", volume.toString())))
                 .isEmpty();
         assertThat(findings(false, Map.of(), Map.of())).isEmpty();
         Files.writeString(volume.resolve("libfsalvfs.so"), "\0posix_acl_2_fsal_acl\0");

@@ -1,61 +1,36 @@
 package sfo.ops.share.nfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static sfo.ops.share.GroupHostLab.call;
 
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.Sandbox;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
 /** Plain Ganesha serves a file, the group's server serves its import, and the same clients get the same answers. */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock("group hosts")
 @HostTest
 @LongTest
-class NfsImportOnHostTest {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path dir;
+class NfsImportOnHostTest extends Sandbox {
+    private final ServerHost host =
+            new ServerHost(this, "ganesha.nfsd", "rpcbind", "dbus-daemon", "dbus-send", "nfs-cat", "nfs-cp", "setpriv");
 
-    @SuppressWarnings("NullAway.Init")
-    private GroupHostLab lab;
-
-    @SuppressWarnings("NullAway.Init")
-    private GroupServers servers;
-
-    @BeforeEach
-    void lab() throws Exception {
-        GroupHostLab.assumeHost("ganesha.nfsd", "rpcbind", "dbus-daemon", "dbus-send", "nfs-cat", "nfs-cp", "setpriv");
-        lab = new GroupHostLab("nfsi");
-        servers = new GroupServers(lab.exec, dir.resolve("run"));
-    }
-
-    @AfterEach
-    void away() throws Exception {
-        if (lab != null) {
-            lab.close();
-        }
-    }
+    private final GroupServers servers = host.servers("run");
 
     @Test
     void clientRulesDefaultsAndIncludesMatchTheOriginal() throws Exception {
-        NfsComparison both = new NfsComparison(lab, dir, Path.of("/"), "one", "two", "three", "four");
+        NfsComparison both = new NfsComparison(host, dir, Path.of("/"), "one", "two", "three", "four");
         both.write(
                 "defaults.conf",
                 "Export_Defaults { Squash = AllAnonymous; Anonymous_uid = 0x4d2; Access_Type = RO; }\n");
@@ -90,7 +65,7 @@ class NfsImportOnHostTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aRootExportAndNestedExportsMatchTheOriginal(boolean byPseudo) throws Exception {
-        NfsComparison both = new NfsComparison(lab, dir, Path.of("/"), "top", "top/my files");
+        NfsComparison both = new NfsComparison(host, dir, Path.of("/"), "top", "top/my files");
         Map<String, String> answers =
                 compare(both, """
                 NFS_CORE_PARAM { mount_path_pseudo = %s; }
@@ -105,7 +80,7 @@ class NfsImportOnHostTest {
 
     @Test
     void anNfsV4OnlyServerMatchesTheOriginal() throws Exception {
-        NfsComparison both = new NfsComparison(lab, dir, Path.of("/"), "top");
+        NfsComparison both = new NfsComparison(host, dir, Path.of("/"), "top");
         Map<String, String> answers = compare(both, """
                 NFS_Core_Param { NFS_Protocols = 4; }
                 EXPORT {
@@ -120,10 +95,10 @@ class NfsImportOnHostTest {
 
     @Test
     void anOuterExportThatIsAddedLaterDoesNotHideTheInnerOne() throws Exception {
-        NfsComparison both = new NfsComparison(lab, dir, Path.of("/"), "top", "top/in");
-        NfsServerAdapter adapter = new NfsServerAdapter(lab.exec, servers);
+        NfsComparison both = new NfsComparison(host, dir, Path.of("/"), "top", "top/in");
+        NfsServerAdapter adapter = new NfsServerAdapter(EXEC, servers);
         NfsServer inner = both.imported(both.write("exports", "OLD/top/in *(ro)\n"), false);
-        adapter.apply(inner, call(30));
+        adapter.apply(inner, call());
         NfsServer nested = both.imported(both.write("exports", "OLD/top/in *(ro)\nOLD/top *(rw)\n"), false);
         assertThat(both.answersOf(adapter, nested, "OLD/top/in"))
                 .containsEntry("10.98.7.1 user v4 OLD/top/in", "top/in ro");
@@ -131,9 +106,9 @@ class NfsImportOnHostTest {
 
     @Test
     void aChangedMountPathTakesEffect() throws Exception {
-        NfsComparison both = new NfsComparison(lab, dir, Path.of("/"), "top", "top/in");
-        NfsServerAdapter adapter = new NfsServerAdapter(lab.exec, servers);
-        adapter.apply(both.imported(both.write("exports", "OLD/top/in *(ro)\nOLD/top *(rw)\n"), false), call(30));
+        NfsComparison both = new NfsComparison(host, dir, Path.of("/"), "top", "top/in");
+        NfsServerAdapter adapter = new NfsServerAdapter(EXEC, servers);
+        adapter.apply(both.imported(both.write("exports", "OLD/top/in *(ro)\nOLD/top *(rw)\n"), false), call());
         NfsServer moved = both.imported(both.write("exports", "OLD/top/in *(ro)\nOLD/top *(rw,fsid=0)\n"), false);
         assertThat(both.answersOf(adapter, moved, "/in", "OLD/top/in"))
                 .containsEntry("10.98.7.1 user v4 /in", "top/in ro")
@@ -146,16 +121,15 @@ class NfsImportOnHostTest {
                 "ganesha.conf",
                 config + "NFSv4 { Graceless = true; Only_Numeric_Owners = true; RecoveryRoot = \""
                         + dir.resolve("recovery") + "\"; }\n");
-        GroupServers.Server plain = servers.server(lab.group, "plain");
+        GroupServers.Server plain = servers.server(host.group, "plain");
         String start = "rpcbind && exec ganesha.nfsd -F -f \"$0\" -p /run/ganesha.pid -L STDOUT";
-        servers.start(plain, List.of("sh", "-c", start, file.toString()), List.of(dir), call(30));
-        servers.awaitListening(plain, 2049, call(30));
-        await().atMost(Duration.ofSeconds(30))
-                .until(() -> RunFiles.read(plain.file("output.log")).contains("NFS SERVER INITIALIZED"));
+        servers.start(plain, List.of("sh", "-c", start, file.toString()), List.of(dir), call());
+        servers.awaitListening(plain, 2049, call());
+        until(() -> RunFiles.read(plain.file("output.log")).contains("NFS SERVER INITIALIZED"));
         Map<String, String> original = both.answers(paths);
-        servers.stop(plain, Duration.ZERO, call(30));
+        servers.stop(plain, Duration.ZERO, call());
         Map<String, String> imported =
-                both.answersOf(new NfsServerAdapter(lab.exec, servers), both.imported(file, false), paths);
+                both.answersOf(new NfsServerAdapter(EXEC, servers), both.imported(file, false), paths);
         assertThat(NfsComparison.differences(original, imported)).isEmpty();
         return original;
     }

@@ -1,11 +1,8 @@
 package sfo.ops.share.nfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static sfo.ops.share.GroupHostLab.call;
 
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -14,77 +11,64 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.Samples;
+import sfo.ops.Sandbox;
 import sfo.ops.api.Adapter;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 import sfo.protocol.model.ServerSettings;
-import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.Invariants;
 import sfo.testing.LongTest;
 
 /** What both NFS servers do with the lease and the grace period. */
-abstract class NfsLeaseContract {
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path dir;
-
-    @SuppressWarnings("NullAway.Init")
-    GroupHostLab lab;
+abstract class NfsLeaseContract extends Sandbox {
+    final ServerHost host = new ServerHost(this);
 
     abstract Adapter<NfsServer> adapter();
 
     @BeforeEach
-    void lab() throws Exception {
-        GroupHostLab.assumeHost();
-        lab = new GroupHostLab("lease");
+    void prepare() throws Exception {
         Files.createFile(Files.createDirectories(dir.resolve("vol/data")).resolve("file"));
     }
 
     @AfterEach
-    void close() throws Exception {
-        if (lab != null) {
-            try {
-                adapter().revert(server(90, Map.of()), Facts.NOTHING, call(60));
-            } finally {
-                lab.close();
-            }
-        }
+    void stopServer() throws Exception {
+        adapter().revert(server(90, Map.of()), Facts.NOTHING, call());
     }
 
     final NfsServer server(int lease, Map<String, String> options) {
         Map<String, String> all = new TreeMap<>(options);
         all.put("Squash", "No_Root_Squash");
         return new NfsServer(
-                lab.group,
-                List.of(new Share("n", Share.Protocol.NFS, "tank", "", false, false, List.of(), 1, all)),
-                GroupHostLab.mounts(dir.resolve("vol")),
-                dir.resolve("vol/.sfo").toString(),
+                host.group,
+                List.of(Samples.export("n", 1, "", all)),
+                host.mounts(),
+                host.state(),
                 false,
                 Optional.of(ServerSettings.DEFAULT.withNfsLease(lease)),
                 List.of());
     }
 
     final void serve(NfsServer server) throws Exception {
-        adapter().apply(server, call(60));
-        lab.open();
+        adapter().apply(server, call());
+        host.open();
     }
 
     final void restart(NfsServer server) throws Exception {
-        adapter().revert(server, Facts.NOTHING, call(60));
-        adapter().apply(server, call(60));
+        adapter().revert(server, Facts.NOTHING, call());
+        adapter().apply(server, call());
     }
 
     /** A client that has nothing to reclaim. */
     final Nfs41Client client(String name) throws Exception {
-        Nfs41Client client = new Nfs41Client(lab, name);
+        Nfs41Client client = new Nfs41Client(host, name);
         assertThat(client.reclaimComplete()).isZero();
         return client;
     }
 
     private int advertisedLease() throws Exception {
-        try (Nfs41Client client = new Nfs41Client(lab, "reader")) {
+        try (Nfs41Client client = new Nfs41Client(host, "reader")) {
             return client.lease();
         }
     }
@@ -95,15 +79,15 @@ abstract class NfsLeaseContract {
         NfsServer after = server(30, Map.of());
         serve(before);
         assertThat(advertisedLease()).isEqualTo(90);
-        Facts checkpoint = adapter().inspect(before, call(60));
+        Facts checkpoint = adapter().inspect(before, call());
         assertThat(adapter().holds(after, checkpoint)).isFalse();
 
-        adapter().apply(after, call(60));
+        adapter().apply(after, call());
         assertThat(advertisedLease()).isEqualTo(30);
 
-        adapter().revert(after, checkpoint, call(60));
+        adapter().revert(after, checkpoint, call());
         assertThat(advertisedLease()).isEqualTo(90);
-        assertThat(adapter().holds(before, adapter().inspect(before, call(60)))).isTrue();
+        assertThat(holds(adapter(), before)).isTrue();
     }
 
     /** The whole grace period is longer than this test waits. */
@@ -116,12 +100,12 @@ abstract class NfsLeaseContract {
             restart(server);
 
             try (Nfs41Client rival = client("rival");
-                    Nfs41Client holder = new Nfs41Client(lab, "holder")) {
+                    Nfs41Client holder = new Nfs41Client(host, "holder")) {
                 assertThat(rival.lock("n", "file")).isEqualTo(Nfs41Client.GRACE);
                 assertThat(holder.reclaim(before)).isZero();
                 assertThat(holder.reclaimComplete()).isZero();
 
-                await().atMost(Duration.ofMinutes(1)).until(() -> rival.lock("n", "file") != Nfs41Client.GRACE);
+                until(() -> rival.lock("n", "file") != Nfs41Client.GRACE);
                 assertThat(rival.lock("n", "file")).isEqualTo(Nfs41Client.DENIED);
             }
         }
@@ -140,7 +124,7 @@ abstract class NfsLeaseContract {
                 Invariants.holdsFor(
                         Duration.ofSeconds(22), "the rival waits", () -> rival.lock("n", "file") == Nfs41Client.GRACE);
             }
-            try (Nfs41Client holder = new Nfs41Client(lab, "holder")) {
+            try (Nfs41Client holder = new Nfs41Client(host, "holder")) {
                 assertThat(holder.reclaim(before)).isZero();
             }
         }

@@ -2,39 +2,33 @@ package sfo.ops.share.nfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static sfo.ops.share.GroupHostLab.call;
 
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.api.Adapter;
-import sfo.ops.server.GroupServers;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
 /** The NFSv4 lease and grace period of NFS-Ganesha. {@link KernelNfsLeaseTest} repeats this for the kernel's server. */
-@Timeout(value = 150, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock("group hosts")
 @HostTest
 class NfsLeaseOnHostTest extends NfsLeaseContract {
     @Override
     Adapter<NfsServer> adapter() {
-        GroupHostLab.assumeHost("ganesha.nfsd", "rpcbind", "dbus-daemon", "dbus-send");
-        return new NfsServerAdapter(lab.exec, new GroupServers(lab.exec, dir.resolve("run")));
+        require("ganesha.nfsd", "rpcbind", "dbus-daemon", "dbus-send");
+        return new NfsServerAdapter(EXEC, host.servers("run"));
     }
 
     @Test
     void probingAnNfs4ExportLeavesNoClientForTheNextServerToWaitFor() throws Exception {
         NfsServer server = server(ServerSettings.LONGEST_LEASE, Map.of("Protocols", "4"));
         serve(server);
-        assertThat(new NfsProbe().ask(lab.group, GroupHostLab.ADDRESS, server.shares(), call(30)))
+        assertThat(new NfsProbe().ask(host.group, ServerHost.ADDRESS, server.shares(), call()))
                 .containsExactly(Map.entry("n", ""));
 
         restart(server);

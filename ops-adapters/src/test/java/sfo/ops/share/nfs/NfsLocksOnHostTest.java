@@ -1,6 +1,7 @@
 package sfo.ops.share.nfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.ops.Samples.nfs;
 
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -11,73 +12,40 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
-import sfo.ops.api.Call;
+import sfo.ops.Samples;
+import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.network.Namespace;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.share.ServerHost;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.HostTest;
 
 /** NFS-Ganesha with its status monitor. GaneshaLocksIT adds kernel clients. */
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock("group hosts")
 @HostTest
-class NfsLocksOnHostTest {
+class NfsLocksOnHostTest extends Sandbox {
     private static final String CLIENT = "10.98.7.1";
     private static final int STATUS = 100024;
 
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path dir;
-
-    @SuppressWarnings("NullAway.Init")
-    private GroupHostLab lab;
+    private final ServerHost host =
+            new ServerHost(this, "ganesha.nfsd", "rpcbind", "dbus-daemon", "dbus-send", "rpc.statd", "nfs-cat");
 
     @BeforeEach
-    void lab() throws Exception {
-        GroupHostLab.assumeHost("ganesha.nfsd", "rpcbind", "dbus-daemon", "dbus-send", "rpc.statd", "nfs-cat");
-        lab = new GroupHostLab("nlm");
+    void prepare() throws Exception {
         Files.createDirectories(dir.resolve("vol/one"));
     }
 
-    @AfterEach
-    void away() throws Exception {
-        if (lab != null) {
-            lab.close();
-        }
-    }
-
     private NfsServer server(String locks) {
-        Share export = new Share(
-                "one", Share.Protocol.NFS, "tank", "one", false, false, List.of(), 1, Map.of(NfsLocks.OPTION, locks));
-        return new NfsServer(
-                lab.group,
-                List.of(export),
-                GroupHostLab.mounts(dir.resolve("vol")),
-                dir.resolve("vol/.sfo").toString());
-    }
-
-    private GroupServers servers(String appliance) {
-        return new GroupServers(lab.exec, dir.resolve(appliance));
+        return host.nfsServer(Samples.export("one", 1, "one", Map.of(NfsLocks.OPTION, locks)));
     }
 
     private NfsServerAdapter adapter(String appliance) {
-        return new NfsServerAdapter(lab.exec, servers(appliance));
-    }
-
-    private static Call call() {
-        return GroupHostLab.call(30);
+        return new NfsServerAdapter(EXEC, host.servers(appliance));
     }
 
     /** SM_MON, as the lock manager sends it for a client's first lock. */
@@ -89,7 +57,7 @@ class NfsLocksOnHostTest {
                 .number(4)
                 .number(16);
         request.number(0).number(0).number(0).number(0);
-        int status = Namespace.of(lab.group)
+        int status = Namespace.of(host.group)
                 .call(
                         () -> {
                             try (Rpc rpc = new Rpc(InetAddress.getLoopbackAddress(), 32765, 10_000)) {
@@ -106,14 +74,13 @@ class NfsLocksOnHostTest {
         adapter("a").apply(server, call());
         monitorClient();
         adapter("a").revert(server, Facts.NOTHING, call());
-        assertThat(lab.processes()).isEmpty();
+        assertThat(host.processes()).isEmpty();
         assertThat(dir.resolve("vol/.sfo/statd/current/sm/" + CLIENT)).exists();
 
-        Namespace client = Namespace.named(lab.atClient().get(1).replace("--net=/run/netns/", ""));
-        try (DatagramSocket portmapper = client.call(() -> new DatagramSocket(111), call())) {
+        try (DatagramSocket portmapper = host.client.call(() -> new DatagramSocket(111), call())) {
             portmapper.setSoTimeout(20_000);
             assertThat(startsInGrace("b", server)).isTrue();
-            lab.open();
+            host.open();
 
             DatagramPacket lookup = new DatagramPacket(new byte[512], 512);
             portmapper.receive(lookup);
@@ -127,19 +94,19 @@ class NfsLocksOnHostTest {
             portmapper.receive(notification);
 
             ByteBuffer message = ByteBuffer.wrap(notification.getData());
-            assertThat(notification.getAddress().getHostAddress()).isEqualTo(GroupHostLab.ADDRESS);
+            assertThat(notification.getAddress().getHostAddress()).isEqualTo(ServerHost.ADDRESS);
             assertThat(message.getInt(12)).isEqualTo(STATUS);
             assertThat(new String(Rpc.opaque(message.position(40)), StandardCharsets.UTF_8))
-                    .isEqualTo(GroupHostLab.ADDRESS);
+                    .isEqualTo(ServerHost.ADDRESS);
             assertThat(message.getInt())
                     .as("the state number of the second start")
                     .isEqualTo(5);
         }
-        assertThat(dir.resolve("b/servers/" + lab.group + "/nfs/output.log"))
+        assertThat(dir.resolve("b/servers/" + host.group + "/nfs/output.log"))
                 .content()
                 .isEmpty();
         adapter("b").revert(server, Facts.NOTHING, call());
-        assertThat(lab.processes()).isEmpty();
+        assertThat(host.processes()).isEmpty();
         assertThat(dir.resolve("vol/.sfo/statd/previous/" + CLIENT))
                 .as("the client has not reclaimed yet")
                 .exists();
@@ -151,9 +118,9 @@ class NfsLocksOnHostTest {
         Files.writeString(dir.resolve("vol/one/hello"), "hello");
         assertThat(startsInGrace("a", server)).isFalse();
         assertThat(startsInGrace("b", server)).isFalse();
-        lab.open();
-        String url = "nfs://" + GroupHostLab.ADDRESS + "/one/hello?version=4";
-        assertThat(lab.client("nfs-cat", url).out()).isEqualTo("hello");
+        host.open();
+        String url = "nfs://" + ServerHost.ADDRESS + "/one/hello?version=4";
+        assertThat(host.client("nfs-cat", url).out()).isEqualTo("hello");
 
         assertThat(startsInGrace("a", server)).isTrue();
     }
@@ -162,21 +129,23 @@ class NfsLocksOnHostTest {
     void anExportIsAddedWithoutARestart() throws Exception {
         NfsServer server = server("true");
         adapter("a").apply(server, call());
-        Map<String, Long> programs = servers("a").programs(servers("a").server(lab.group, "nfs"));
+        Map<String, Long> programs =
+                host.servers("a").programs(host.servers("a").server(host.group, "nfs"));
         Files.createDirectories(dir.resolve("vol/two"));
-        List<Share> shares = List.of(server.shares().get(0), GroupHostLab.share("two", Share.Protocol.NFS, 2, "two"));
+        List<Share> shares = List.of(server.shares().get(0), nfs("two", 2, "two"));
 
-        adapter("a").apply(new NfsServer(lab.group, shares, server.mounts(), server.state()), call());
+        adapter("a").apply(new NfsServer(host.group, shares, server.mounts(), server.state()), call());
 
         assertThat(adapter("a").inspect(server, call()).get("exports")).contains("two");
-        assertThat(servers("a").programs(servers("a").server(lab.group, "nfs"))).isEqualTo(programs);
+        assertThat(host.servers("a").programs(host.servers("a").server(host.group, "nfs")))
+                .isEqualTo(programs);
     }
 
     private boolean startsInGrace(String appliance, NfsServer server) throws HostException {
         adapter("a").revert(server, Facts.NOTHING, call());
         adapter("b").revert(server, Facts.NOTHING, call());
         adapter(appliance).apply(server, call());
-        Path log = servers(appliance).server(lab.group, "nfs").file("ganesha.log");
+        Path log = host.servers(appliance).server(host.group, "nfs").file("ganesha.log");
         return RunFiles.read(log).contains("Now IN GRACE");
     }
 
@@ -184,17 +153,17 @@ class NfsLocksOnHostTest {
     void aLostMonitorIsRestartedAndTurningLocksOffCanBeRolledBack() throws Exception {
         NfsServerAdapter adapter = adapter("a");
         NfsServer server = server("true");
-        GroupServers.Server running = servers("a").server(lab.group, "nfs");
+        GroupServers.Server running = host.servers("a").server(host.group, "nfs");
         adapter.apply(server, call());
         Facts withLocks = adapter.inspect(server, call());
 
-        StatusMonitor.kill(servers("a"), running);
-        Awaitility.await().until(() -> !adapter.holds(server, adapter.inspect(server, call())));
+        StatusMonitor.kill(host.servers("a"), running);
+        until(() -> !holds(adapter, server));
         adapter.apply(server, call());
-        assertThat(adapter.holds(server, adapter.inspect(server, call()))).isTrue();
+        assertThat(holds(adapter, server)).isTrue();
 
         adapter.apply(server("false"), call());
-        assertThat(servers("a").programs(running)).doesNotContainKey(StatusMonitor.PROGRAM);
+        assertThat(host.servers("a").programs(running)).doesNotContainKey(StatusMonitor.PROGRAM);
         adapter.revert(server("false"), withLocks, call());
         assertThat(adapter.inspect(server, call())).isEqualTo(withLocks);
     }

@@ -9,13 +9,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.Samples;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource.NfsServer;
 
 class NfsLocksTest {
     private static NfsServer server(Map<String, String> options) {
-        Share plain = new Share("plain", Share.Protocol.NFS, "tank", "a", false, false, List.of(), 1, Map.of());
-        Share other = new Share("other", Share.Protocol.NFS, "tank", "b", false, false, List.of(), 2, options);
+        Share plain = Samples.export("plain", 1, "a", Map.of());
+        Share other = Samples.export("other", 2, "b", options);
         return new NfsServer("g1", List.of(plain, other), Map.of("tank", "/srv/tank"), "/srv/tank/.sfo");
     }
 

@@ -1,8 +1,9 @@
 package sfo.ops.share.smb;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static sfo.ops.share.GroupHostLab.ADDRESS;
-import static sfo.ops.share.GroupHostLab.call;
+import static sfo.ops.Samples.nfs;
+import static sfo.ops.Samples.smb;
+import static sfo.ops.share.ServerHost.ADDRESS;
 
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -12,83 +13,38 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
-import sfo.ops.server.GroupServers;
-import sfo.ops.share.GroupHostLab;
-import sfo.ops.share.nfs.NfsServerAdapter;
+import sfo.ops.Samples;
+import sfo.ops.Sandbox;
+import sfo.ops.share.ServerHost;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
-import sfo.protocol.plan.Resource.NfsServer;
-import sfo.protocol.plan.Resource.SmbServer;
 import sfo.testing.HostTest;
 
 /** No client caches what the other protocol can change. */
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock("group hosts")
 @HostTest
-class MixedSharesOnHostTest {
-    private static final Optional<ServerSettings> SETTINGS = Optional.of(ServerSettings.DEFAULT);
-
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path dir;
-
-    @SuppressWarnings("NullAway.Init")
-    private GroupHostLab lab;
+class MixedSharesOnHostTest extends Sandbox {
+    private final ServerHost host = new ServerHost(this, "smbd", "smbclient", "ganesha.nfsd", "nfs-cat");
 
     private int leases;
 
     @BeforeEach
-    void lab() throws Exception {
-        GroupHostLab.assumeHost("smbd", "smbclient", "ganesha.nfsd", "nfs-cat");
-        lab = new GroupHostLab("mixed");
-        GroupHostLab.forEveryone(dir);
+    void prepare() throws Exception {
         for (String share : List.of("both", "alone")) {
             Path directory = Files.createDirectories(dir.resolve("vol/" + share + "/directory"))
                     .resolveSibling("");
-            GroupHostLab.forEveryone(directory);
-            GroupHostLab.forEveryone(Files.writeString(directory.resolve("file"), "old"));
+            ServerHost.forEveryone(directory);
+            ServerHost.forEveryone(Files.writeString(directory.resolve("file"), "old"));
         }
-        lab.open();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        if (lab != null) {
-            lab.close();
-        }
-    }
-
-    private GroupServers servers() {
-        return new GroupServers(lab.exec, dir.resolve("run"));
+        host.open();
     }
 
     private void serveSmb(String... mixed) throws Exception {
         // The option must not bring leases back.
-        Share both = new Share(
-                "both", Share.Protocol.SMB, "tank", "both", false, true, List.of(), 1, Map.of("oplocks", "yes"));
-        List<Share> shares = List.of(both, GroupHostLab.share("alone", Share.Protocol.SMB, 2, "alone"));
-        new SmbServerAdapter(lab.exec, servers())
-                .apply(
-                        new SmbServer(
-                                lab.group,
-                                shares,
-                                mounts(),
-                                dir.resolve("state").toString(),
-                                Optional.empty(),
-                                SETTINGS,
-                                List.of(mixed)),
-                        call(30));
-    }
-
-    private Map<String, String> mounts() {
-        return GroupHostLab.mounts(dir.resolve("vol"));
+        Share both = Samples.guestShare("both", 1, "both", Map.of("oplocks", "yes"));
+        List<Share> shares = List.of(both, smb("alone", 2, "alone"));
+        host.serveSmb(ServerSettings.DEFAULT, shares, mixed);
     }
 
     @Test
@@ -109,34 +65,23 @@ class MixedSharesOnHostTest {
     @Test
     void nfsClientsSeeWhatSmbClientsChanged() throws Exception {
         serveSmb("both");
-        List<Share> exports = List.of(GroupHostLab.share("n", Share.Protocol.NFS, 3, "both"));
-        new NfsServerAdapter(lab.exec, servers())
-                .apply(
-                        new NfsServer(
-                                lab.group,
-                                exports,
-                                mounts(),
-                                dir.resolve("state").toString(),
-                                false,
-                                SETTINGS,
-                                List.of("n")),
-                        call(30));
+        host.serveMixedNfs(ServerSettings.DEFAULT, nfs("n", 3, "both"));
         String export = "nfs://" + ADDRESS + "/n";
-        assertThat(lab.client("nfs-cat", export + "/file").out()).isEqualTo("old");
-        assertThat(lab.client("nfs-ls", export).out()).doesNotContain("added");
+        assertThat(host.client("nfs-cat", export + "/file").out()).isEqualTo("old");
+        assertThat(host.client("nfs-ls", export).out()).doesNotContain("added");
 
         Path local = Files.writeString(dir.resolve("local"), "overwritten");
-        lab.smb("both", "%", "put " + local + " file");
-        assertThat(lab.client("nfs-cat", export + "/file").out()).isEqualTo("overwritten");
+        host.smb("both", "%", "put " + local + " file");
+        assertThat(host.client("nfs-cat", export + "/file").out()).isEqualTo("overwritten");
 
         Files.writeString(local, "replaced by a rename");
-        lab.smb("both", "%", "put " + local + " added; put " + local + " draft; rename draft file -f");
-        assertThat(lab.client("nfs-cat", export + "/file").out()).isEqualTo("replaced by a rename");
-        assertThat(lab.client("nfs-ls", export).out()).contains("added");
+        host.smb("both", "%", "put " + local + " added; put " + local + " draft; rename draft file -f");
+        assertThat(host.client("nfs-cat", export + "/file").out()).isEqualTo("replaced by a rename");
+        assertThat(host.client("nfs-ls", export).out()).contains("added");
     }
 
     private Smb2 connect(String share) throws Exception {
-        Smb2 client = lab.clientNetwork().call(() -> new Smb2(InetAddress.getByName(ADDRESS), 445, 20_000), call(30));
+        Smb2 client = host.client.call(() -> new Smb2(InetAddress.getByName(ADDRESS), 445, 20_000), call());
         assertThat(client.tree(ADDRESS, share)).isZero();
         return client;
     }

@@ -6,68 +6,51 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import sfo.ops.server.GroupServers;
-import sfo.ops.share.GroupHostLab;
+import sfo.ops.Samples;
+import sfo.ops.Sandbox;
+import sfo.ops.share.ServerHost;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
-import sfo.protocol.plan.Resource.SmbServer;
 import sfo.testing.HostTest;
 
 /** Samba finds snapshots by the names and in the places that auto-services give them. Directories stand in for them. */
 @HostTest
-@ResourceLock("group hosts")
-class PreviousVersionsOnHostTest {
-    @TempDir
-    Path dir;
+class PreviousVersionsOnHostTest extends Sandbox {
+    private final ServerHost host = new ServerHost(this, "smbd", "smbclient");
 
     @ParameterizedTest
     @CsvSource({"btrfs, .snapshots, docs", "zfs, .zfs/snapshot, docs", "zfs, docs/.zfs/snapshot, ''"})
     void aClientListsAndReadsTheSnapshotsOfAllServices(String fileSystem, String snapshots, String inSnapshot)
             throws Exception {
-        GroupHostLab.assumeHost("smbd", "smbclient");
         assumeTrue(InstalledModules.lacks().isEmpty(), "needs samba-vfs-modules");
-        GroupHostLab.forEveryone(dir);
         Path volume = dir.resolve("vol");
         write(volume.resolve("docs"), "today");
         Path all = volume.resolve(snapshots);
         write(all.resolve("nightly-2026-07-01T030000.123Z").resolve(inSnapshot), "in summer");
         write(all.resolve("every.20min-2026-01-02T234000.000Z").resolve(inSnapshot), "in winter");
         write(all.resolve("sfo-00000012-5ac3f1e0").resolve(inSnapshot), "for replication");
-        Share share = new Share(
+        Share share = Samples.guestShare(
                 "docs",
-                Share.Protocol.SMB,
-                "tank",
-                "docs",
-                false,
-                true,
-                List.of(),
                 1,
+                "docs",
                 Map.of(
                         SmbModules.PREVIOUS_VERSIONS,
                         fileSystem,
                         SmbModules.MODULES,
                         "catia fruit streams_xattr acl_xattr"));
-        try (GroupHostLab lab = new GroupHostLab("prev")) {
-            new SmbServerAdapter(lab.exec, new GroupServers(lab.exec, dir.resolve("agent")))
-                    .apply(
-                            new SmbServer(lab.group, List.of(share), GroupHostLab.mounts(volume), volume + "/.sfo"),
-                            GroupHostLab.call(20));
-            lab.open();
+        new SmbServerAdapter(EXEC, host.servers("agent")).apply(host.smbServer(share), call());
+        host.open();
 
-            assertThat(lab.smb("docs", "%", "allinfo sub/file").lines().filter(line -> line.startsWith("@GMT")))
-                    .containsExactly("@GMT-2026.07.01-03.00.00", "@GMT-2026.01.02-23.40.00");
-            assertThat(lab.smb("docs", "%", "get @GMT-2026.07.01-03.00.00/sub/file -"))
-                    .contains("in summer");
-            assertThat(lab.smb("docs", "%", "get @GMT-2026.01.02-23.40.00/sub/file -"))
-                    .contains("in winter");
-            assertThat(lab.smb("docs", "%", "get sub/file -")).contains("today");
-        }
+        assertThat(host.smb("docs", "%", "allinfo sub/file").lines().filter(line -> line.startsWith("@GMT")))
+                .containsExactly("@GMT-2026.07.01-03.00.00", "@GMT-2026.01.02-23.40.00");
+        assertThat(host.smb("docs", "%", "get @GMT-2026.07.01-03.00.00/sub/file -"))
+                .contains("in summer");
+        assertThat(host.smb("docs", "%", "get @GMT-2026.01.02-23.40.00/sub/file -"))
+                .contains("in winter");
+        assertThat(host.smb("docs", "%", "get sub/file -")).contains("today");
     }
 
     private static void write(Path share, String content) throws IOException {

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.Samples;
 import sfo.ops.api.HostException;
 import sfo.ops.share.Golden;
 import sfo.protocol.model.Share;
@@ -19,7 +20,7 @@ class SmbConfTest {
     private static final Path RUN = Path.of("/run/sfo/servers/office/smb");
 
     private static Share share(String name, int id, Map<String, String> options) {
-        return new Share(name, Share.Protocol.SMB, "tank", "docs", false, true, List.of(), id, options);
+        return Samples.guestShare(name, id, "docs", options);
     }
 
     private static SmbServer server(Share... shares) {

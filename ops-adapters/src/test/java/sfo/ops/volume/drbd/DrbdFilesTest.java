@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.Samples;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.protocol.model.ManagedDrbd;
@@ -21,15 +22,9 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
 
 class DrbdFilesTest {
-    private static final Volume VOLUME = new Volume(
-            "tank",
-            64 << 20,
-            Volume.FileSystem.EXT4,
-            Volume.Mode.SYNCHRONOUS,
-            Volume.LinkLoss.SOLO,
-            10809,
-            Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"),
-            Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdc"))));
+    private static final Volume VOLUME = Samples.volume(
+                    "tank", 64 << 20, Volume.FileSystem.EXT4, Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"))
+            .withManagedDrbd(Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdc"))));
 
     private static final DrbdFiles.Local PLAIN = new DrbdFiles.Local(Optional.empty(), Optional.empty(), false);
 

@@ -1,7 +1,7 @@
 package sfo.ops.volume.drbd;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static sfo.ops.Sandbox.until;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.Samples;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.state.RecordFile;
@@ -24,15 +25,12 @@ class DrbdHealthTest {
 
     @Test
     void aReattachedDiskStaysAtFaultUntilItIsResyncedAndReadsBack(@TempDir Path root) throws Exception {
-        Volume volume = new Volume(
-                "tank",
-                64 << 20,
-                Volume.FileSystem.EXT4,
-                Volume.Mode.SYNCHRONOUS,
-                Volume.LinkLoss.SOLO,
-                10809,
-                Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"),
-                Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/zero", "b", "/dev/sdc"))));
+        Volume volume = Samples.volume(
+                        "tank",
+                        64 << 20,
+                        Volume.FileSystem.EXT4,
+                        Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"))
+                .withManagedDrbd(Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/zero", "b", "/dev/sdc"))));
         Exec exec = new Exec();
         DrbdVolume side = new DrbdVolume(
                 exec,
@@ -50,6 +48,6 @@ class DrbdHealthTest {
         assertThat(health.earlierErrors(standby("Inconsistent"), later).map(Fault::kind))
                 .contains(Fault.Kind.MEDIA);
         assertThat(health.earlierErrors(standby("UpToDate"), now)).isPresent();
-        await().until(() -> health.earlierErrors(standby("UpToDate"), later).isEmpty());
+        until(() -> health.earlierErrors(standby("UpToDate"), later).isEmpty());
     }
 }

@@ -2,9 +2,9 @@ package sfo.ops.volume.drbd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static sfo.ops.Sandbox.call;
 
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -12,7 +12,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Claim;
@@ -106,10 +105,6 @@ class DrbdNineTest {
             case "primary r0" -> events = events.replace("r0 role:Secondary", "r0 role:Primary");
             default -> {}
         }
-    }
-
-    private static Call call() {
-        return Call.within(Duration.ofSeconds(20));
     }
 
     private void create() throws HostException {

@@ -9,6 +9,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import sfo.ops.Samples;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.ManagedDrbd;
@@ -21,14 +22,8 @@ import sfo.protocol.model.Volume;
 /** On what DRBD 8.4.11 said, by utilities 9.22, while two machines went through these states. */
 class DrbdStatesTest {
     private static final Instant SINCE = Instant.parse("2026-12-18T03:00:00Z");
-    static final Volume VOLUME = new Volume(
-            "tank",
-            60 << 20,
-            Volume.FileSystem.EXT4,
-            Volume.Mode.SYNCHRONOUS,
-            Volume.LinkLoss.SOLO,
-            7900,
-            Map.of("a", "drbd:r0", "b", "drbd:r0"));
+    static final Volume VOLUME =
+            Samples.volume("tank", 60 << 20, Volume.FileSystem.EXT4, Map.of("a", "drbd:r0", "b", "drbd:r0"));
 
     private static final String PRIMARY =
             said("Primary", "Connected role:Secondary", "UpToDate", "Established", "UpToDate", 0);

@@ -1,7 +1,7 @@
 package sfo.ops.volume.drbd;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static sfo.ops.Sandbox.until;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +19,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
+import sfo.testing.Invariants;
 
 /** The agent reads a mirror's state only when it is notified. The kernel's answers are scripted. */
 class DrbdWatchTest {
@@ -49,7 +50,7 @@ class DrbdWatchTest {
         mirror = new DrbdMirror(folder, "a", new Exec(this::script));
         mirror.watch((group, volume) -> read());
         mirror.side("g1", "tank").file.save(MirrorRecord.fresh("g1", VOLUME));
-        await().atMost(LIMIT).until(() -> known == Sync.REPLICATING);
+        until(() -> known == Sync.REPLICATING);
     }
 
     @AfterEach
@@ -81,10 +82,10 @@ class DrbdWatchTest {
         failing = true;
         disk = "Outdated";
         Files.writeString(events, "change device name:r0 volume:0 minor:0 disk:Outdated\n", StandardOpenOption.APPEND);
-        await().atMost(LIMIT).until(() -> failures.get() > 0);
+        until(() -> failures.get() > 0);
         failing = false;
 
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(known).isEqualTo(Sync.OUTDATED));
+        Invariants.holdsWithin(LIMIT, "the agent is notified", () -> known == Sync.OUTDATED);
     }
 
     @Test
@@ -96,6 +97,6 @@ class DrbdWatchTest {
             failing = false;
         }
 
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(known).isEqualTo(Sync.REPLICATING));
+        Invariants.holdsWithin(LIMIT, "the agent is notified", () -> known == Sync.REPLICATING);
     }
 }

@@ -1,80 +1,55 @@
 package sfo.ops.volume.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
 
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.Sandbox;
 import sfo.ops.api.Call;
-import sfo.ops.exec.Exec;
+import sfo.ops.volume.qemu.MirrorPair;
+import sfo.protocol.model.Volume.FileSystem;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.testing.HostTest;
 
 /** Every kind of holder is found and removed, and nothing else is touched. */
-@Timeout(60)
-@ResourceLock("mounts")
 @HostTest
-class BusyMountsTest {
+@Isolated
+class BusyMountsTest extends Sandbox {
     private static final String WAIT = "; echo ready; exec sleep 60";
-
-    private final Exec exec = new Exec();
-    private final List<Process> started = new ArrayList<>();
-
-    @TempDir
-    Path folder;
 
     @BeforeEach
     void createSharedParent() throws Exception {
-        exec.need(call(), "mount", "-t", "tmpfs", "--make-shared", "none", folder.toString());
-        shell("mkdir v other");
-    }
-
-    @AfterEach
-    void cleanUp() throws Exception {
-        for (Process process : started) {
-            process.destroyForcibly().waitFor();
-        }
-        exec.need(call(), "umount", "--lazy", folder.toString());
-    }
-
-    private static Call call() {
-        return Call.within(Duration.ofSeconds(30));
-    }
-
-    private String shell(String script) throws Exception {
-        return exec.need(call(), "sh", "-ec", "cd \"$0\"; " + script, folder.toString());
+        run("mount", "-t", "tmpfs", "--make-shared", "none", dir);
+        sh("mkdir v other");
     }
 
     private Process start(String script) throws Exception {
-        Process process = new ProcessBuilder("sh", "-ec", script)
-                .directory(folder.toFile())
-                .redirectErrorStream(true)
-                .start();
-        started.add(process);
+        Process process = spawn("sh", "-ec", script);
         assertThat(process.inputReader().readLine()).as(script).isEqualTo("ready");
         return process;
     }
 
     private void mount(String type, String point) throws Exception {
-        shell("truncate -s 300M disk; mkfs.%s -q disk; mount -o loop disk %s".formatted(type, point));
+        sh("truncate -s 300M disk; mkfs.%s -q disk; mount -o loop disk %s".formatted(type, point));
     }
 
     private List<String> holders() throws Exception {
-        return BusyMounts.names(folder.resolve("v"), process -> false);
+        return BusyMounts.names(dir.resolve("v"), process -> false);
     }
 
     private List<String> evict() throws Exception {
         List<String> evicted = new ArrayList<>();
-        BusyMounts.evict(exec, folder.resolve("v"), new Call("", call().deadlineNanos(), evicted::add));
-        Mounts.unmount(exec, folder.resolve("v"), call());
+        BusyMounts.evict(EXEC, dir.resolve("v"), new Call("", call().deadlineNanos(), evicted::add));
+        Mounts.unmount(EXEC, dir.resolve("v"), call());
         return evicted;
     }
 
@@ -87,10 +62,10 @@ class BusyMountsTest {
         assertThat(holders()).isEmpty();
         bystanders.add(start("exec unshare -m sh -c 'true" + WAIT + "'"));
         assertThat(holders()).hasSize(1);
-        shell(
+        sh(
                 "mkdir v/nested v/part v/upper v/work v/tree tree tree/inner image overlay; cp /bin/sh v/sh; cp /lib/*/libm.so.6 v/");
         bystanders.add(start("mount -t tmpfs none v/nested; cd v/nested" + WAIT));
-        shell("mount -t tmpfs none tree/inner; mount --rbind tree v/tree");
+        sh("mount -t tmpfs none tree/inner; mount --rbind tree v/tree");
         List<Process> users = List.of(
                 start("trap '' TERM; cd v" + WAIT),
                 start("exec 3>v/deleted; rm v/deleted" + WAIT),
@@ -104,7 +79,7 @@ class BusyMountsTest {
                         "mount -t overlay -o lowerdir=$PWD/v/part,upperdir=$PWD/v/upper,workdir=$PWD/v/work none overlay; cd overlay"
                                 + WAIT),
                 start("truncate -s 8M v/image; mkfs.ext4 -q v/image; mount -o loop v/image image; cd image" + WAIT));
-        shell("truncate -s 1M v/raw; losetup --find v/raw");
+        sh("truncate -s 1M v/raw; losetup --find v/raw");
         List<String> found = holders();
 
         List<String> evicted = evict();
@@ -115,19 +90,48 @@ class BusyMountsTest {
             assertThat(user.waitFor()).isGreaterThan(128);
         }
         assertThat(bystanders).allMatch(Process::isAlive);
-        assertThat(Mounts.at(folder.resolve("tree/inner"))).isPresent();
-        assertThat(LoopDevices.over(folder.resolve("disk"))).isEmpty();
+        assertThat(Mounts.at(dir.resolve("tree/inner"))).isPresent();
+        assertThat(LoopDevices.over(dir.resolve("disk"))).isEmpty();
     }
 
     @Test
     void sparesTheRestOfASubvolumesFileSystem() throws Exception {
         mount("btrfs", "other");
-        shell("btrfs -q subvolume create other/tank; mount --bind other/tank v; cp /bin/sh other/sh");
+        sh("btrfs -q subvolume create other/tank; mount --bind other/tank v; cp /bin/sh other/sh");
         Process bystander = start("cd other; exec ./sh -c 'echo ready; read line'");
         Process user = start("cd v" + WAIT);
 
         assertThat(evict()).singleElement().asString().contains(" " + user.pid() + ")");
         assertThat(bystander.isAlive()).isTrue();
-        assertThat(Mounts.at(folder.resolve("other"))).isPresent();
+        assertThat(Mounts.at(dir.resolve("other"))).isPresent();
+    }
+
+    @Test
+    void revertNamesACopyOfTheMountInAnotherNamespace() throws Exception {
+        sh("truncate -s 64M disk; mkfs.ext4 -q disk");
+        FileSystemMount adapter = new FileSystemMount(EXEC, (group, volume) -> dir.resolve("disk"));
+        MountedVolume mounted = new MountedVolume(GROUP, MirrorPair.volume(FileSystem.EXT4), dir + "/v", claim(2, "a"));
+        Facts before = adapter.inspect(mounted, call());
+        adapter.apply(mounted, call());
+        Process holder = start("exec unshare -m sh -c 'true" + WAIT + "'");
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> adapter.revert(mounted, before, call()))
+                    .hasMessageContainingAll("still mounted in the mount namespace of", "sleep");
+        }
+        holder.destroyForcibly().waitFor();
+        adapter.revert(mounted, before, call());
+    }
+
+    @Test
+    void killSparesUsersOfAnotherFileSystemAtTheSamePath() throws Exception {
+        Process bystander = start("exec unshare -m sh -ec 'mount -t tmpfs none v; cd v" + WAIT + "'");
+        mount("ext4", "v");
+        Process user = start("cd v" + WAIT);
+
+        assertThat(BusyMounts.kill(dir.resolve("v"))).hasSize(1);
+        assertThat(user.waitFor()).isEqualTo(128 + 9);
+        assertThat(bystander.isAlive()).isTrue();
+        Mounts.unmount(EXEC, dir.resolve("v"), call());
     }
 }

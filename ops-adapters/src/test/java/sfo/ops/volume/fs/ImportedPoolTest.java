@@ -2,33 +2,23 @@ package sfo.ops.volume.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
-import static sfo.ops.volume.qemu.MirrorRig.claim;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
 
 import java.io.OutputStream;
-import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.CommandsContract;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
-import sfo.ops.exec.Tools;
-import sfo.ops.volume.Appender;
-import sfo.ops.volume.ZfsDaemon;
-import sfo.ops.volume.qemu.MirrorRig;
+import sfo.ops.volume.RecordWriter;
+import sfo.ops.volume.qemu.MirrorPair;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Volume;
@@ -39,40 +29,25 @@ import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
 /** The pool of a primary volume is imported under its claim, by a real zfs-fuse, and exported without a trace. */
-@Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock("mounts")
 @HostTest
 @LongTest
 class ImportedPoolTest extends CommandsContract<ImportedPool> {
     private static final String POOL = "g1.v1";
 
-    private MirrorRig rig;
-    private Volume volume;
+    private final MirrorPair pair = new MirrorPair(this);
+    private final Volume volume = MirrorPair.volume(FileSystem.ZFS);
     private PoolImport pools;
 
     @BeforeEach
     void start() throws Exception {
-        for (Lack lack : Tools.lacks(ZfsDaemon.NEEDS, true)) {
-            assumeTrue(false, "skipped: this host lacks " + lack.what() + " (" + lack.mend() + ")");
-        }
-        rig = new MirrorRig();
-        volume = rig.a.volume(FileSystem.ZFS);
-        pools = rig.a.withZfs();
-        rig.a.mirror.create(GROUP, volume, call());
-        rig.a.promote(volume, claim(1, "a"));
-        rig.a.mirror.format(GROUP, volume, call());
-    }
-
-    @AfterEach
-    void end() throws Exception {
-        if (rig != null) {
-            rig.end();
-        }
+        pools = pair.a.withZfs();
+        pair.a.format(volume, claim(1, "a"));
     }
 
     @Override
     protected Adapter<ImportedPool> adapter() {
-        return new PoolImport(new Zfs(exec, rig.a.within()), (group, on) -> rig.a.mirror.disk(group, on.name()));
+        return new PoolImport(
+                new Zfs(exec, pair.a.zfsDaemon().within()), (group, on) -> pair.a.mirror.disk(group, on.name()));
     }
 
     private ImportedPool resource(Claim claim) {
@@ -85,22 +60,19 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
     }
 
     private Path point() {
-        return rig.folder.resolve("a/mounts/deep/v1");
+        return dir.resolve("a/mounts/deep/v1");
     }
 
     private Path disk() {
-        return rig.a.mirror.disk(GROUP, "v1");
+        return pair.a.mirror.disk(GROUP, "v1");
     }
 
-    /** A command of the appliance's ZFS. */
-    private String zfs(String... words) throws HostException {
-        List<String> argv = new ArrayList<>(rig.a.within());
-        argv.addAll(List.of(words));
-        return rig.exec.need(call(), argv, "");
+    private String zfs(Object... argv) {
+        return run(pair.a.zfsDaemon().within(), List.of(argv));
     }
 
     private Zfs.Dataset dataset(String name) throws HostException {
-        return rig.a.zfs().datasets(POOL, call()).stream()
+        return pair.a.zfs().datasets(POOL, call()).stream()
                 .filter(d -> d.name().equals(name))
                 .findFirst()
                 .orElseThrow();
@@ -110,14 +82,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
     @Override
     protected void halfApply() throws Exception {
         Files.createDirectories(point());
-        zfs(
-                "zpool",
-                "import",
-                "-d",
-                String.valueOf(disk().getParent()),
-                "-R",
-                String.valueOf(point().getParent()),
-                POOL);
+        zfs("zpool", "import", "-d", disk().resolveSibling(""), "-R", point().resolveSibling(""), POOL);
     }
 
     @Override
@@ -136,10 +101,10 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
                         Claim.class))
                 .isEqualTo(claim(2, "a"));
         pools.revert(resource(), before, call());
-        assertThat(rig.a.zfs().pools(call())).isEmpty();
+        assertThat(pair.a.zfs().pools(call())).isEmpty();
         assertThat(Files.readString(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1))
                 .doesNotContain(point().toString());
-        assertThat(rig.folder.resolve("a/mounts")).doesNotExist();
+        assertThat(dir.resolve("a/mounts")).doesNotExist();
     }
 
     @Test
@@ -181,7 +146,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
 
         zfs("zpool", "export", POOL);
         String folder = String.valueOf(disk().getParent());
-        zfs("zpool", "import", "-d", folder, "-R", rig.folder.resolve("hand").toString(), POOL, "renamed");
+        zfs("zpool", "import", "-d", folder, "-R", dir.resolve("hand").toString(), POOL, "renamed");
         assertThat(pools.inspect(resource(), call()).get("mounted")).startsWith("imported as renamed below");
         pools.apply(resource(), call());
         assertThat(pools.inspect(resource(), call())).isEqualTo(applied);
@@ -191,13 +156,11 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
 
     @Test
     void anotherPoolOfItsNameIsNeitherUsedNorTouched() throws Exception {
-        Path other = rig.folder.resolve("other/other.img");
+        Path other = dir.resolve("other/other.img");
         Files.createDirectories(other.getParent());
-        try (RandomAccessFile made = new RandomAccessFile(other.toFile(), "rw")) {
-            made.setLength(64L << 20);
-        }
-        zfs("zpool", "create", "-R", rig.folder.resolve("other").toString(), "-m", "/m", POOL, other.toString());
-        String guid = rig.a.zfs().pools(call()).get(0).guid();
+        sparseFile(other, 64L << 20);
+        zfs("zpool", "create", "-R", dir.resolve("other").toString(), "-m", "/m", POOL, other.toString());
+        String guid = pair.a.zfs().pools(call()).get(0).guid();
         Facts before = pools.inspect(resource(), call());
         assertThat(before.get("mounted")).isEqualTo("another: pool " + POOL + " with guid " + guid);
         assertThatThrownBy(() -> pools.apply(resource(), call()))
@@ -205,23 +168,15 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
                 .hasMessageContaining(guid)
                 .hasMessageContaining("zpool export " + POOL);
         pools.revert(resource(), before, call());
-        assertThat(rig.a.zfs().pools(call()))
+        assertThat(pair.a.zfs().pools(call()))
                 .singleElement()
                 .matches(pool -> pool.guid().equals(guid));
-        Volume second = new Volume(
-                "v1",
-                volume.bytes(),
-                FileSystem.ZFS,
-                volume.mode(),
-                volume.onLinkLoss(),
-                MirrorRig.PORT,
-                volume.backing());
-        rig.a.demote(volume, claim(1, "a"));
-        rig.a.mirror.destroy(GROUP, volume, call());
-        assertThatThrownBy(() -> rig.a.mirror.create(GROUP, second, call()))
+        pair.a.demote(volume, claim(1, "a"));
+        pair.a.mirror.destroy(GROUP, volume, call());
+        assertThatThrownBy(() -> pair.a.mirror.create(GROUP, volume, call()))
                 .hasMessageContaining("another pool named " + POOL);
         zfs("zpool", "export", POOL);
-        rig.a.mirror.create(GROUP, second, call());
+        pair.a.mirror.create(GROUP, volume, call());
     }
 
     /** What another host had last is forced, and it is said; the claim decides. */
@@ -229,8 +184,8 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
     void aPoolOfAHostThatDiedIsForcedAndOneThatMetAHigherClaimIsNotServed() throws Exception {
         Facts before = pools.inspect(resource(), call());
         pools.apply(resource(), call());
-        rig.a.killZfs();
-        pools = rig.a.withZfs("reborn");
+        pair.a.zfsDaemon().kill();
+        pools = pair.a.withZfs("reborn");
         List<String> said = new ArrayList<>();
         pools.apply(resource(), new Call("", call().deadlineNanos(), said::add));
         assertThat(said).anyMatch(line -> line.contains("imported with -f"));
@@ -240,7 +195,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
         assertThatThrownBy(() -> pools.apply(resource(claim(1, "b")), new Call("", call().deadlineNanos(), said::add)))
                 .hasMessageContaining("lower claim 1-b");
         assertThat(said).isEmpty();
-        assertThat(rig.a.zfs().pools(call())).isEmpty();
+        assertThat(pair.a.zfs().pools(call())).isEmpty();
         assertThatThrownBy(() -> pools.apply(resource(claim(2, "b")), call())).hasMessageContaining("sfo resolve");
         pools.apply(resource(claim(3, "b")), call());
         pools.revert(resource(), before, call());
@@ -261,31 +216,30 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
 
     @Test
     void aVolumeWithAPoolOnItIsNotFormatted() {
-        assertThatThrownBy(() -> rig.a.mirror.format(GROUP, volume, call())).hasMessageContaining("not empty");
+        assertThatThrownBy(() -> pair.a.mirror.format(GROUP, volume, call())).hasMessageContaining("not empty");
     }
 
     /** I4: the other side has every acknowledged record when this one loses power, and it takes over. */
     @Test
     void whatWasAcknowledgedIsThereAfterAPowerCut() throws Exception {
-        PoolImport there = rig.b.withZfs();
-        rig.b.mirror.create(GROUP, volume, call());
+        PoolImport there = pair.b.withZfs();
+        pair.b.mirror.create(GROUP, volume, call());
         pools.apply(resource(claim(1, "a")), call());
-        rig.mirror(rig.a, rig.b, volume, claim(1, "a"));
-        Appender appender = new Appender(point().resolve("data/records"));
-        rig.atEnd(appender::finish);
-        Awaitility.await().until(() -> appender.acknowledged() > 100);
-        rig.a.killZfs();
-        rig.a.kill(volume);
-        int acknowledged = appender.finish();
+        pair.mirror(pair.a, pair.b, volume, claim(1, "a"));
+        RecordWriter client = RecordWriter.appendingTo(this, point().resolve("data/records"));
+        client.awaitWrites(100);
+        pair.a.zfsDaemon().kill();
+        pair.a.kill(volume);
+        int acknowledged = client.finish();
 
-        Path point = rig.folder.resolve("b/mounts/v1");
-        rig.b.promote(volume, claim(2, "b"));
+        Path point = dir.resolve("b/mounts/v1");
+        pair.b.promote(volume, claim(2, "b"));
         there.apply(new ImportedPool(GROUP, volume, point.toString(), claim(2, "b")), call());
-        assertThat(Appender.missing(point.resolve("data/records"), acknowledged))
+        assertThat(RecordWriter.missing(point.resolve("data/records"), acknowledged))
                 .isEmpty();
         there.revert(
                 new ImportedPool(GROUP, volume, point.toString(), claim(2, "b")),
-                Facts.of("mounted", "no", "folder", rig.folder.toString()),
+                Facts.of("mounted", "no", "folder", dir.toString()),
                 call());
     }
 }

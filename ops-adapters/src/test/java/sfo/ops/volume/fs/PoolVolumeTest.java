@@ -2,33 +2,24 @@ package sfo.ops.volume.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import sfo.ops.Sandbox;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
+import sfo.ops.autoservice.Services;
 import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.autoservice.VolumeServices;
-import sfo.ops.exec.Exec;
-import sfo.ops.exec.Tools;
 import sfo.ops.volume.ZfsDaemon;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
@@ -38,10 +29,8 @@ import sfo.protocol.plan.Resource.AutoServices;
 import sfo.testing.HostTest;
 
 /** Snapshots, scrubs and streams of a real pool, by a real zfs-fuse, to another pool of the same host. */
-@Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock("mounts")
 @HostTest
-class PoolVolumeTest {
+class PoolVolumeTest extends Sandbox {
     private static final String RECORD = "a record that is told from all others ";
     /** Runs its words; what is to be received goes no further than that, which file $0 tells, and does not end. */
     private static final String STOPS_AFTER_8_MIB = """
@@ -51,24 +40,13 @@ class PoolVolumeTest {
 
     private static final Destination THERE = Destination.parse("zfs:///back/copies/tank");
 
-    private final Exec exec = new Exec();
-
-    @SuppressWarnings("NullAway.Init")
-    private Path folder;
-
-    @SuppressWarnings("NullAway.Init")
     private ZfsDaemon daemon;
 
-    @SuppressWarnings("NullAway.Init")
     private SnapshotVolume volume;
 
     @BeforeEach
     void pools() throws Exception {
-        for (Lack lack : Tools.lacks(ZfsDaemon.NEEDS, true)) {
-            assumeTrue(false, "skipped: this host lacks " + lack.what() + " (" + lack.mend() + ")");
-        }
-        folder = Files.createTempDirectory("sfo-pools-");
-        daemon = new ZfsDaemon(exec, "a", folder);
+        daemon = ZfsDaemon.start(this, "a");
         pool("g1.tank", "tank");
         pool("back", "back");
         zfs("zfs", "create", "back/copies");
@@ -76,40 +54,23 @@ class PoolVolumeTest {
     }
 
     private SnapshotVolume volume(List<String> within) throws Exception {
-        return new MountedVolumes(exec, new Zfs(exec, within), (g, v) -> folder.resolve(v), (g, v) -> Optional.empty())
+        return new MountedVolumes(EXEC, new Zfs(EXEC, within), (g, v) -> dir.resolve(v), (g, v) -> Optional.empty())
                 .snapshots("g1", "tank")
                 .orElseThrow();
     }
 
     private void pool(String name, String point) throws Exception {
-        Path image = folder.resolve(point + ".image");
-        try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
-            file.setLength(96L << 20);
-        }
-        zfs("zpool", "create", "-O", "mountpoint=" + folder.resolve(point), name, image.toString());
+        Path image = dir.resolve(point + ".image");
+        sparseFile(image, 96L << 20);
+        zfs("zpool", "create", "-O", "mountpoint=" + dir.resolve(point), name, image.toString());
     }
 
-    @AfterEach
-    void end() throws Exception {
-        if (daemon != null) {
-            daemon.kill();
-            ZfsDaemon.unshare(exec, folder);
-            exec.need(call(), "rm", "-r", folder.toString());
-        }
-    }
-
-    private static Call call() {
-        return Call.within(Duration.ofSeconds(60));
-    }
-
-    private String zfs(String... words) throws HostException {
-        List<String> argv = new ArrayList<>(daemon.within());
-        argv.addAll(List.of(words));
-        return exec.need(call(), argv, "");
+    private String zfs(Object... argv) {
+        return run(daemon.within(), List.of(argv));
     }
 
     private void write(String file, String text) throws IOException {
-        Files.writeString(folder.resolve(file), text);
+        Files.writeString(dir.resolve(file), text);
     }
 
     /** What a copy holds, mounted for a look. */
@@ -118,8 +79,7 @@ class PoolVolumeTest {
         if (!dataset.isEmpty()) {
             zfs("zfs", "mount", "back/copies/tank" + dataset);
         }
-        String text =
-                Files.readString(folder.resolve("back/copies/tank" + dataset).resolve(file));
+        String text = Files.readString(dir.resolve("back/copies/tank" + dataset).resolve(file));
         zfs("zfs", "unmount", "back/copies/tank");
         return text;
     }
@@ -140,7 +100,7 @@ class PoolVolumeTest {
         assertThat(volume.names(call())).containsExactly("nightly-2026-11-22T030000.000Z");
         assertThatThrownBy(() -> volume.remove("s2", call())).hasMessageContaining("does not exist");
         zfs("zfs", "rollback", "g1.tank@nightly-2026-11-22T030000.000Z");
-        assertThat(folder.resolve("tank/f")).hasContent("then");
+        assertThat(dir.resolve("tank/f")).hasContent("then");
     }
 
     @Test
@@ -166,7 +126,7 @@ class PoolVolumeTest {
         assertThat(copied("/later", "h")).isEqualTo("made later");
         assertThat(zfs("zfs", "get", "-H", "-o", "value", "mountpoint", "back/copies/tank"))
                 .as("never over the volume's own")
-                .isEqualTo(folder.resolve("back/copies/tank") + "\n");
+                .isEqualTo(dir.resolve("back/copies/tank") + "\n");
         volume.removeSent("s1", THERE, call());
         assertThat(volume.sent(THERE, call())).containsExactly("s2");
         assertThatThrownBy(() -> volume.send("s2", Optional.empty(), THERE, call()))
@@ -179,28 +139,30 @@ class PoolVolumeTest {
     void oneThatIsCutOffLeavesNothingWholeAndTheNextOneGoesOn() throws Exception {
         volume.take("s1", call());
         volume.send("s1", Optional.empty(), THERE, call());
-        byte[] much = new byte[24 << 20];
-        new java.util.Random(1).nextBytes(much);
-        Files.write(folder.resolve("tank/much"), much);
+        writeRandom(dir.resolve("tank/much"), 24);
+
         volume.take("s2", call());
-        Path stopped = folder.resolve("stopped");
+        Path stopped = dir.resolve("stopped");
         List<String> stops = new ArrayList<>(daemon.within());
         stops.addAll(List.of("sh", "-c", STOPS_AFTER_8_MIB, stopped.toString()));
         SnapshotVolume stopping = volume(stops);
-        Call cut = new Call("cut " + folder, call().deadlineNanos(), text -> {});
+        Call cut = new Call("cut " + dir, call().deadlineNanos(), text -> {});
         CompletableFuture<Void> sending = CompletableFuture.runAsync(() -> {
             assertThatThrownBy(() -> stopping.send("s2", Optional.of("s1"), THERE, cut))
                     .isInstanceOf(HostException.class);
         });
-        Awaitility.await().until(() -> Files.exists(stopped));
-        assertThat(exec.endOrphans(cut.tag(), call())).isPositive();
+        until(() -> Files.exists(stopped));
+        assertThat(EXEC.endOrphans(cut.tag(), call())).isPositive();
         sending.get(20, TimeUnit.SECONDS);
         assertThat(volume.sent(THERE, call())).containsExactly("s1");
         // The daemon keeps the dataset busy until it has discarded the partial stream.
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(30))
-                .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).contains("dataset is busy"))
-                .untilAsserted(() -> volume.send("s2", Optional.of("s1"), THERE, call()));
+        until("the dataset is free", () -> {
+            Throwable failure = catchThrowable(() -> volume.send("s2", Optional.of("s1"), THERE, call()));
+            if (failure != null) {
+                assertThat(failure).hasMessageContaining("dataset is busy");
+            }
+            return failure == null;
+        });
         assertThat(volume.sent(THERE, call())).containsExactly("s1", "s2");
     }
 
@@ -226,25 +188,12 @@ class PoolVolumeTest {
         volume.endScrub(call());
         assertThat(volume.scrub(call())).contains("with 0 errors");
         zfs("zpool", "export", "g1.tank");
-        damage();
-        zfs("zpool", "import", "-d", folder.toString(), "g1.tank");
+        corrupt(dir.resolve("tank.image"), RECORD + RECORD);
+        zfs("zpool", "import", "-d", dir.toString(), "g1.tank");
         assertThatThrownBy(() -> volume.scrub(call()))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("zpool status -v g1.tank");
         volume.endScrub(call());
-    }
-
-    /** Of the device, past its cache. */
-    private void damage() throws IOException {
-        try (RandomAccessFile file =
-                new RandomAccessFile(folder.resolve("tank.image").toFile(), "rw")) {
-            byte[] all = new byte[(int) file.length()];
-            file.readFully(all);
-            int at = new String(all, StandardCharsets.ISO_8859_1).indexOf(RECORD + RECORD);
-            assertThat(at).as("where the record is").isPositive();
-            file.seek(at + 20L);
-            file.write("ANOTHER".getBytes(StandardCharsets.UTF_8));
-        }
     }
 
     @Test
@@ -252,25 +201,13 @@ class PoolVolumeTest {
         zfs("zfs", "create", "-p", "g1.tank/data/home");
         zfs("zfs", "create", "-o", "mountpoint=none", "g1.tank/unrelated");
         write("tank/data/home/f", "child");
-        Path copy = Files.createDirectory(folder.resolve("copy"));
-        Zfs zfs = new Zfs(exec, daemon.within());
+        Path copy = Files.createDirectory(dir.resolve("copy"));
+        Zfs zfs = new Zfs(EXEC, daemon.within());
         VolumeServices host = new VolumeServices(
-                folder.resolve("run"),
-                exec,
-                new MountedVolumes(exec, zfs, (g, v) -> folder.resolve(v), (g, v) -> Optional.empty()));
-        AutoService sync = new AutoService(
-                "sync",
-                Kind.SYNC,
-                "tank",
-                "@daily",
-                "UTC",
-                AutoService.Retention.NONE,
-                "data",
-                copy.toString(),
-                true,
-                Selection.NONE,
-                true,
-                Instant.EPOCH);
+                dir.resolve("run"),
+                EXEC,
+                new MountedVolumes(EXEC, zfs, (g, v) -> dir.resolve(v), (g, v) -> Optional.empty()));
+        AutoService sync = Services.of(Kind.SYNC, "data", copy.toString(), true, Selection.NONE);
         host.adapter().apply(new AutoServices("g1", List.of(sync)), call());
         assertThat(host.sync("g1", sync, call())).isEqualTo("1 files copied, 5 bytes");
         zfs.needFree(call(), "zfs", "unmount", "g1.tank/data/home");

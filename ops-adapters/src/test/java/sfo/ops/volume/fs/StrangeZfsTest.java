@@ -2,6 +2,7 @@ package sfo.ops.volume.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static sfo.ops.Sandbox.call;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,10 +10,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import sfo.ops.Samples;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Claim;
@@ -35,14 +36,7 @@ class StrangeZfsTest {
     @BeforeEach
     void resource() throws IOException {
         Files.createFile(folder.resolve("disk"));
-        Volume volume = new Volume(
-                "tank",
-                64L << 20,
-                Volume.FileSystem.ZFS,
-                Volume.Mode.SYNCHRONOUS,
-                Volume.LinkLoss.SOLO,
-                10800,
-                Map.of());
+        Volume volume = Samples.volume("tank", 64L << 20, Volume.FileSystem.ZFS);
         resource = new ImportedPool("g1", volume, folder.resolve("mnt/tank").toString(), new Claim(2, "b", "x"));
     }
 
@@ -63,10 +57,6 @@ class StrangeZfsTest {
         return Files.readAllLines(folder.resolve("asked")).stream()
                 .filter(line -> line.startsWith("zpool import"))
                 .toList();
-    }
-
-    private static Call call() {
-        return Call.within(Duration.ofSeconds(20));
     }
 
     @Test

@@ -2,20 +2,19 @@ package sfo.ops.volume.qemu;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
-import static sfo.ops.volume.qemu.MirrorRig.call;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Native;
 import sfo.ops.volume.guard.Trust;
@@ -24,104 +23,92 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
+import sfo.testing.Invariants;
 
 /** Nothing but the mirror writes to a backing unnoticed. */
 @HostTest
-@Timeout(120)
-@ResourceLock("mounts")
-class BackingProtectionTest {
-    private static final Claim CLAIM = MirrorRig.claim(1, "a");
+class BackingProtectionTest extends Sandbox {
+    private static final Claim CLAIM = claim(1, "a");
 
-    private final MirrorRig rig;
-    private Volume volume;
-    private String replica;
+    private final MirrorPair pair = new MirrorPair(this);
+    private Volume volume = MirrorPair.volume(FileSystem.EXT4);
+    private String replica = pair.image("b").toString();
 
-    BackingProtectionTest() throws Exception {
-        rig = new MirrorRig();
-        volume = rig.a.volume(FileSystem.EXT4);
-        replica = rig.image("b").toString();
-        shell("mkdir look");
-    }
-
-    @AfterEach
-    void end() throws Exception {
-        rig.exec.run(call(), "umount", rig.folder.resolve("look").toString());
-        if (replica.startsWith("/dev/")) {
-            shell("losetup --detach $replica"); // takes effect when the rig has closed it
-        }
-        rig.end();
+    @BeforeEach
+    void createMountPoint() throws Exception {
+        sh("mkdir look");
     }
 
     @Test
     void deviceIsBusyUntilItsVolumeIsDestroyed() throws Exception {
         serveOnDevice(FileSystem.EXT4);
-        rig.b.mirror.close();
-        rig.b.killDaemons(volume);
-        for (String command : List.of("mount -o ro $replica look", "mkfs.ext4 -F $replica", "wipefs --all $replica")) {
-            assertThatThrownBy(() -> shell(command)).isInstanceOf(HostException.class);
+        pair.b.mirror.close();
+        pair.b.killDaemons(volume);
+        for (String command : List.of("mount -o ro $0 look", "mkfs.ext4 -F $0", "wipefs --all $0")) {
+            assertThatThrownBy(() -> sh(command, replica)).hasCauseInstanceOf(HostException.class);
         }
-        rig.b.restartAgent();
-        assertThat(rig.b.state(volume).sync()).isEqualTo(Sync.LOST);
+        pair.b.restartAgent();
+        assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.LOST);
         assertThat(protection().changes.trust()).isEqualTo(Trust.UNCHANGED);
 
-        Claim next = MirrorRig.claim(2, "b");
-        rig.b.promote(volume, next);
+        Claim next = claim(2, "b");
+        pair.b.promote(volume, next);
         assertThat(isBusy()).isTrue();
-        rig.b.demote(volume, next);
+        pair.b.demote(volume, next);
         assertThat(isBusy()).isTrue();
-        rig.b.mirror.destroy(GROUP, volume, call());
+        pair.b.mirror.destroy(GROUP, volume, call());
         assertThat(isBusy()).isFalse();
     }
 
     @Test
     void daemonOfAnEarlierReleaseIsAdopted() throws Exception {
         serveOnDevice(FileSystem.EXT4);
-        rig.b.mirror.close();
+        pair.b.mirror.close();
         protection().end(call());
-        rig.b.restartAgent();
+        pair.b.restartAgent();
 
-        await().until(() -> protection().changes.isWatching());
+        until(() -> protection().changes.isWatching());
         assertThat(isBusy()).isTrue();
-        assertThat(rig.b.state(volume).sync()).isEqualTo(Sync.REPLICATING);
+        assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.REPLICATING);
         assertThat(protection().changes.trust()).isEqualTo(Trust.UNCHANGED);
     }
 
     @Test
     void writeThatIgnoresTheLockIsRepaired() throws Exception {
         serveOnDevice(FileSystem.EXT4);
-        shell("echo stray | dd of=$replica bs=1M seek=200 conv=fsync");
+        sh("echo stray | dd of=$0 bs=1M seek=50 conv=fsync", replica);
         assertChangedAndRepaired();
     }
 
     @Test
     void fileThatWasMountedWhileTheAgentWasStoppedIsRepaired() throws Exception {
-        rig.serving(volume, CLAIM);
-        rig.b.mirror.close();
-        shell("mount $replica look; cp /bin/sh look; umount look");
-        rig.b.restartAgent();
+        pair.serve(volume, CLAIM);
+        pair.b.mirror.close();
+        sh("mount $0 look; cp /bin/sh look; umount look", replica);
+        pair.b.restartAgent();
         assertChangedAndRepaired();
     }
 
     @Test
     void fileIsNotResyncedWhileItIsMounted() throws Exception {
-        rig.serving(volume, CLAIM);
-        shell("mount $replica look");
-        assertThat(rig.b.state(volume).sync()).isEqualTo(Sync.OUTDATED);
-        assertThat(findings(rig.b)).contains("BACKING-UNUSABLE BLOCKS");
+        pair.serve(volume, CLAIM);
+        sh("mount $0 look", replica);
+        assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.OUTDATED);
+        assertThat(findings(pair.b)).contains("BACKING-UNUSABLE BLOCKS");
         assertThatThrownBy(this::relink).isInstanceOf(HostException.class);
-        shell("umount look");
+        sh("umount look");
         assertChangedAndRepaired();
     }
 
     @Test
     void readingExtendingAndGrowingAreNoChanges() throws Exception {
-        rig.serving(volume, CLAIM);
-        shell("cp $replica copy; mount -o ro,noload $replica look; umount look; truncate -s +1M $replica");
-        new QemuGrowth(rig.b.mirror).prepare(GROUP, volume.withBytes(volume.bytes() + (8 << 20)), 0, call());
-        MirrorRig.write(rig.a.point().resolve("file"), 1);
-        rig.b.killDaemons(volume);
+        pair.serve(volume, CLAIM);
+        sh("cp $0 copy; mount -o ro,noload $0 look; umount look; truncate -s +1M $0", replica);
+        new QemuGrowth(pair.b.mirror).prepare(GROUP, volume.withBytes(volume.bytes() + (8 << 20)), 0, call());
+        writeRandom(pair.a.point().resolve("file"), 1);
+        pair.b.killDaemons(volume);
 
-        assertThat(rig.b.state(volume).sync()).isEqualTo(Sync.LOST);
+        assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.LOST);
         assertThat(protection().changes.trust()).isEqualTo(Trust.UNCHANGED);
     }
 
@@ -130,127 +117,113 @@ class BackingProtectionTest {
     @EnumSource(names = {"EXT4", "XFS", "BTRFS"})
     void journalReplayInARescueSystemIsRepaired(FileSystem type) throws Exception {
         serveOnDevice(type);
-        MirrorRig.write(rig.a.point().resolve("file"), 1);
+        writeRandom(pair.a.point().resolve("file"), 1);
         shutDownReplica();
-        rig.a.unmount(volume, CLAIM); // XFS and btrfs do not mount one UUID twice.
-        assertThat(rig.b.state(volume).sync()).isEqualTo(Sync.LOST);
+        pair.a.unmount(volume, CLAIM); // XFS and btrfs do not mount one UUID twice.
+        assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.LOST);
 
-        shell(
+        sh(
                 "rescue=$(losetup --find --show disk); trap 'losetup --detach $rescue' EXIT; mount -o ro $rescue look; umount look");
         assertChangedAndRepaired();
     }
 
     @Test
     void poolImportInARescueSystemIsRepaired() throws Exception {
-        rig.a.withZfs();
+        pair.a.withZfs();
         useDevice(FileSystem.ZFS);
-        rig.a.mirror.create(GROUP, volume, call());
-        rig.b.withZfs();
-        rig.b.mirror.create(GROUP, volume, call());
-        rig.a.promote(volume, CLAIM);
-        rig.a.mirror.format(GROUP, volume, call());
-        rig.mirror(rig.a, rig.b, volume, CLAIM);
+        pair.a.mirror.create(GROUP, volume, call());
+        pair.b.withZfs();
+        pair.b.mirror.create(GROUP, volume, call());
+        pair.a.promote(volume, CLAIM);
+        pair.a.mirror.format(GROUP, volume, call());
+        pair.mirror(pair.a, pair.b, volume, CLAIM);
         shutDownReplica();
-        assertThat(rig.b.state(volume).sync()).isEqualTo(Sync.LOST);
+        assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.LOST);
 
-        rig.b
-                .zfs()
-                .needFree(
-                        call(),
-                        "zpool",
-                        "import",
-                        "-f",
-                        "-d",
-                        rig.folder.toString(),
-                        "-R",
-                        rig.folder + "/look",
-                        volume.pool(GROUP));
-        rig.b.zfs().needFree(call(), "zpool", "export", volume.pool(GROUP));
+        run(pair.b.zfsDaemon().within(), "zpool", "import", "-f", "-d", dir, "-R", dir + "/look", volume.pool(GROUP));
+        pair.b.zfs().needFree(call(), "zpool", "export", volume.pool(GROUP));
         assertChangedAndRepaired();
     }
 
     @Test
     void replicaStaysCurrentAfterAPowerCutButIsCompared() throws Exception {
         serveOnDevice(FileSystem.EXT4);
-        rig.a.mirror.disconnect(GROUP, volume, call());
-        rig.b.cutPower(volume);
-        assertThat(rig.b.state(volume).sync()).isEqualTo(Sync.LOST);
-        assertThat(findings(rig.b)).isEmpty();
+        pair.a.mirror.disconnect(GROUP, volume, call());
+        pair.b.cutPower(volume);
+        assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.LOST);
+        assertThat(findings(pair.b)).isEmpty();
         assertThat(isBusy()).isTrue();
 
-        shell("echo stray | dd of=disk bs=1M seek=200 conv=notrunc");
+        sh("echo stray | dd of=disk bs=1M seek=50 conv=notrunc");
         assertRepaired();
     }
 
     @Test
     void changedPrimaryIsReportedUntilItIsCompared() throws Exception {
-        rig.serving(volume, CLAIM);
-        shell("echo stray | dd of=" + rig.image("a") + " bs=1M seek=200 conv=notrunc");
-        await().until(() -> findings(rig.a).equals(List.of("BACKING-CHANGED WARNS")));
+        pair.serve(volume, CLAIM);
+        sh("echo stray | dd of=" + pair.image("a") + " bs=1M seek=50 conv=notrunc");
+        until(() -> findings(pair.a).equals(List.of("BACKING-CHANGED WARNS")));
         relink();
-        assertThat(findings(rig.a)).containsExactly("BACKING-CHANGED WARNS");
+        assertThat(findings(pair.a)).containsExactly("BACKING-CHANGED WARNS");
 
-        rig.a.mirror.disconnect(GROUP, volume, call());
-        rig.a.mirror.distrust(GROUP, volume, call());
+        pair.a.mirror.disconnect(GROUP, volume, call());
+        pair.a.mirror.distrust(GROUP, volume, call());
         assertRepaired();
-        assertThat(findings(rig.a)).isEmpty();
+        assertThat(findings(pair.a)).isEmpty();
     }
 
-    private void useDevice(FileSystem type) throws Exception {
-        replica = shell("truncate -s " + MirrorRig.BYTES + " disk; losetup --find --show disk");
-        volume = MirrorRig.volume(type, Volume.Mode.SYNCHRONOUS, Volume.LinkLoss.SOLO, Map.of("b", replica));
+    private void useDevice(FileSystem type) {
+        replica = loopDevice("disk", MirrorPair.volume(type).bytes());
+        volume = MirrorPair.volume(type).on(Map.of("b", replica));
     }
 
     private void serveOnDevice(FileSystem type) throws Exception {
         useDevice(type);
-        rig.serving(volume, CLAIM);
+        pair.serve(volume, CLAIM);
     }
 
     private void shutDownReplica() throws Exception {
-        rig.a.mirror.disconnect(GROUP, volume, call());
-        rig.b.mirror.with(GROUP, volume.name(), side -> side.coreDaemon.end(call()));
+        pair.a.mirror.disconnect(GROUP, volume, call());
+        pair.b.mirror.with(GROUP, volume.name(), side -> side.coreDaemon.end(call()));
     }
 
     private void assertChangedAndRepaired() throws Exception {
-        rig.b.await(volume, Sync.OUTDATED);
-        await().untilAsserted(() -> assertThat(findings(rig.b)).containsExactly("BACKING-CHANGED LOSSY"));
+        pair.b.await(volume, Sync.OUTDATED);
+        Invariants.holdsWithin(
+                Duration.ofSeconds(30),
+                "only the change is reported",
+                () -> findings(pair.b).equals(List.of("BACKING-CHANGED LOSSY")));
         assertRepaired();
     }
 
     private void assertRepaired() throws Exception {
         relink();
-        assertThat(rig.b.state(volume).sync()).isEqualTo(Sync.REPLICATING);
-        assertThat(findings(rig.b)).isEmpty();
+        assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.REPLICATING);
+        assertThat(findings(pair.b)).isEmpty();
         if (!volume.hasPool()) {
-            rig.a.unmount(volume, CLAIM);
+            pair.a.unmount(volume, CLAIM);
         }
-        Path image = replica.startsWith("/dev/") ? rig.folder.resolve("disk") : Path.of(replica);
-        assertThat(Files.mismatch(rig.image("a"), image)).isEqualTo(-1);
+        Path image = replica.startsWith("/dev/") ? dir.resolve("disk") : Path.of(replica);
+        assertThat(Files.mismatch(pair.image("a"), image)).isEqualTo(-1);
     }
 
     private void relink() throws Exception {
-        rig.a.mirror.disconnect(GROUP, volume, call());
-        rig.b.mirror.closeTarget(GROUP, volume, false, call());
-        rig.mirror(rig.a, rig.b, volume, CLAIM);
+        pair.a.mirror.disconnect(GROUP, volume, call());
+        pair.b.mirror.closeTarget(GROUP, volume, false, call());
+        pair.mirror(pair.a, pair.b, volume, CLAIM);
     }
 
-    private List<String> findings(MirrorRig.Appliance appliance) throws HostException {
+    private List<String> findings(MirrorPair.Appliance appliance) throws HostException {
         return appliance.mirror.findings(GROUP, volume, call()).stream()
                 .map(reason -> reason.code() + " " + reason.weight())
                 .toList();
     }
 
     private BackingProtection protection() {
-        return rig.b.mirror.side(GROUP, volume.name()).protection;
+        return pair.b.side().protection;
     }
 
     private boolean isBusy() throws Exception {
         return Native.isUsed(Path.of(replica));
-    }
-
-    private String shell(String script) throws HostException {
-        return rig.exec
-                .need(call(), "sh", "-ec", "cd $0; replica=$1; " + script, rig.folder.toString(), replica)
-                .strip();
     }
 }

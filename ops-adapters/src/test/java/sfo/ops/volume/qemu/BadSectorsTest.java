@@ -2,21 +2,17 @@ package sfo.ops.volume.qemu;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
-import static sfo.ops.volume.qemu.MirrorRig.call;
-import static sfo.ops.volume.qemu.MirrorRig.claim;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import sfo.ops.Samples;
+import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
@@ -25,77 +21,37 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
+import sfo.testing.SimulatedDisk;
 
 /** One range of a disk fails, and its size stays the same. */
 @HostTest
-@ResourceLock("mounts")
-class BadSectorsTest {
+class BadSectorsTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
     private static final Claim SECOND = claim(2, "b");
-    /** The 21st MiB fails while the file no-reads or no-writes exists. */
-    private static final String ATTACH = """
-            cd $0; export D=$0; truncate -s 24M platter; : >file
-            bad='[ $4 -lt 22020096 -a $(($3 + $4)) -gt 20971520 ] && echo EIO >&2 && exit 1'
-            nbdkit -P pid -U $D/nbd eval get_size='echo 24M' flush=: \\
-              pread='[ -e $D/no-reads ] && '"$bad"'; dd if=$D/platter bs=1M skip=$4 count=$3 iflag=skip_bytes,count_bytes status=none' \\
-              pwrite='[ -e $D/no-writes ] && '"$bad"'; dd of=$D/platter bs=1M seek=$4 oflag=seek_bytes conv=notrunc status=none' >log 2>&1
-            nbdfuse $D/file "nbd+unix:///?socket=$D/nbd" >>log 2>&1 &
-            while [ "$(stat -c %s file)" = 0 ]; do sleep 0.02; done
-            losetup --find --show file
-            """;
+    private static final long BAD_OFFSET = 20 << 20;
+    private static final long BAD_LENGTH = 1 << 20;
 
-    @TempDir
-    Path disk;
+    private final SimulatedDisk disk = simulatedDisk(24 << 20);
+    private final String device = disk.attachDevice(argv -> argv);
 
-    private MirrorRig rig;
-    private String device;
-    private Volume volume;
+    private final MirrorPair pair = new MirrorPair(this);
+    private final Volume volume = Samples.volume("v1", 24 << 20, FileSystem.EXT4, Map.of("a", device));
 
     @BeforeEach
-    void attach() throws Exception {
-        rig = new MirrorRig();
-        device = rig.exec.need(call(), "sh", "-ec", ATTACH, disk.toString()).strip();
-        volume = new Volume(
-                "v1",
-                24 << 20,
-                Volume.FileSystem.EXT4,
-                Volume.Mode.SYNCHRONOUS,
-                Volume.LinkLoss.SOLO,
-                MirrorRig.PORT,
-                Map.of("a", device));
-        rig.serving(volume, FIRST);
-        rig.a.unmount(volume, FIRST);
+    void serve() throws Exception {
+        pair.serve(volume, FIRST);
+        pair.a.unmount(volume, FIRST);
         assertThat(fault(Symptom.NONE)).isEmpty();
     }
 
-    @AfterEach
-    void end() throws Exception {
-        if (rig != null) {
-            rig.end();
-            rig.exec.need(
-                    call(),
-                    "sh",
-                    "-c",
-                    "losetup -d $1; umount -l $0/file; kill $(cat $0/pid)",
-                    disk.toString(),
-                    device);
-        }
-    }
-
-    private Path fail(String requests) throws Exception {
-        rig.exec.need(call(), "dd", "if=" + disk.resolve("file"), "iflag=nocache", "count=0");
-        return Files.createFile(disk.resolve("no-" + requests));
-    }
-
     private Optional<Fault.Kind> fault(Symptom symptom) throws HostException {
-        return rig.a.mirror.health(GROUP, volume).diagnose(symptom, call()).map(Fault::kind);
+        return pair.a.mirror.health(GROUP, volume).diagnose(symptom, call()).map(Fault::kind);
     }
 
-    private boolean writes(MirrorRig.Appliance primary) throws HostException {
-        return rig.exec
-                .run(
-                        call(),
+    private boolean writes(MirrorPair.Appliance primary) throws HostException {
+        return attempt(
                         "dd",
                         "if=/dev/urandom",
                         "of=" + primary.mirror.disk(GROUP, "v1"),
@@ -107,94 +63,77 @@ class BadSectorsTest {
     }
 
     private void moveToB() throws Exception {
-        rig.a.demote(volume, FIRST);
-        rig.b.promote(volume, SECOND);
+        pair.a.demote(volume, FIRST);
+        pair.b.promote(volume, SECOND);
     }
 
     @Test
     void aFailedWriteIsReportedUntilTheWholeDiskWasRewritten() throws Exception {
-        Path bad = fail("writes");
-        assertThat(writes(rig.a)).isFalse();
-        rig.a.restartAgent();
+        disk.failWrites(BAD_OFFSET, BAD_LENGTH);
+        assertThat(writes(pair.a)).isFalse();
+        pair.a.restartAgent();
         assertThat(fault(Symptom.NONE)).contains(Fault.Kind.MEDIA);
         assertThat(fault(Symptom.FAILS)).contains(Fault.Kind.DISK);
-        assertThat(rig.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
+        assertThat(pair.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
 
         moveToB();
-        rig.a.restartAgent();
-        rig.begin(rig.b, rig.a, volume, SECOND);
-        rig.b.await(volume, Sync.SOLO);
+        pair.a.restartAgent();
+        pair.begin(pair.b, pair.a, volume, SECOND);
+        pair.b.await(volume, Sync.SOLO);
         assertThat(fault(Symptom.UNUSED)).contains(Fault.Kind.MEDIA);
 
-        Files.delete(bad);
-        rig.mirror(rig.b, rig.a, volume, SECOND);
+        disk.repair();
+        pair.mirror(pair.b, pair.a, volume, SECOND);
         assertThat(fault(Symptom.UNUSED)).isEmpty();
     }
 
     @Test
     void aStandbyReportsItsFailedWrite() throws Exception {
         moveToB();
-        rig.mirror(rig.b, rig.a, volume, SECOND);
-        fail("writes");
-        assertThat(writes(rig.b)).isTrue();
+        pair.mirror(pair.b, pair.a, volume, SECOND);
+        disk.failWrites(BAD_OFFSET, BAD_LENGTH);
+        assertThat(writes(pair.b)).isTrue();
         assertThat(fault(Symptom.UNUSED)).contains(Fault.Kind.MEDIA);
-        assertThat(rig.b.mirror.health(GROUP, volume).diagnose(Symptom.NONE, call()))
+        assertThat(pair.b.mirror.health(GROUP, volume).diagnose(Symptom.NONE, call()))
                 .isEmpty();
     }
 
     @Test
     void aFailedReadIsReportedUntilTheDiskReadsBack() throws Exception {
-        Path bad = fail("reads");
-        VolumeHealth asSharedDisk = new DeviceHealth(rig.exec, GROUP, volume, Path.of(device));
+        disk.failReads(BAD_OFFSET, BAD_LENGTH);
+        VolumeHealth asSharedDisk = new DeviceHealth(EXEC, GROUP, volume, Path.of(device));
         assertThat(asSharedDisk.diagnose(Symptom.NONE, call())).isEmpty();
-        assertThat(rig.exec
-                        .run(call(), "md5sum", rig.a.mirror.disk(GROUP, "v1").toString())
-                        .ok())
-                .isFalse();
+        assertThat(attempt("md5sum", pair.a.mirror.disk(GROUP, "v1")).ok()).isFalse();
         assertThat(fault(Symptom.NONE)).contains(Fault.Kind.MEDIA);
-        await("the kernel, which limits its messages, logs an error")
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> {
-                    rig.exec.run(
-                            call(),
-                            "dd",
-                            "if=" + device,
-                            "of=/dev/null",
-                            "bs=4K",
-                            "skip=5200",
-                            "count=1",
-                            "iflag=direct");
-                    return asSharedDisk
-                            .diagnose(Symptom.NONE, call())
-                            .map(Fault::kind)
-                            .equals(Optional.of(Fault.Kind.STORAGE));
-                });
+        until("the kernel, which limits its messages, logs an error", () -> {
+            attempt("dd", "if=" + device, "of=/dev/null", "bs=4K", "skip=5200", "count=1", "iflag=direct");
+            return asSharedDisk.diagnose(Symptom.NONE, call()).map(Fault::kind).equals(Optional.of(Fault.Kind.STORAGE));
+        });
 
         moveToB();
-        Files.delete(bad);
+        disk.repair();
         assertThat(fault(Symptom.UNUSED)).contains(Fault.Kind.MEDIA);
-        rig.mirror(rig.b, rig.a, volume, SECOND);
-        await().until(() -> fault(Symptom.UNUSED).isEmpty());
+        pair.mirror(pair.b, pair.a, volume, SECOND);
+        until(() -> fault(Symptom.UNUSED).isEmpty());
     }
 
     @Test
     void aResyncThatFindsABadSectorChangesNothingAndIsNotRepeated() throws Exception {
-        rig.a.in(() -> {
-            rig.a.mirror.disconnect(GROUP, volume, call());
-            rig.a.mirror.distrust(GROUP, volume, call());
-            return 0;
+        pair.a.act(() -> {
+            pair.a.mirror.disconnect(GROUP, volume, call());
+            pair.a.mirror.distrust(GROUP, volume, call());
         });
-        rig.a.mount(volume, FIRST);
-        MirrorRig.write(rig.a.point().resolve("data/alone"), 1);
-        Path before = Files.copy(rig.image("b"), disk.resolve("before"));
-        fail("reads");
+        pair.a.mount(volume, FIRST);
+        writeRandom(pair.a.point().resolve("data/alone"), 1);
+        Path before = Files.copy(pair.image("b"), dir.resolve("before"));
+        disk.failReads(BAD_OFFSET, BAD_LENGTH);
 
-        rig.begin(rig.a, rig.b, volume, FIRST);
-        rig.a.await(volume, Sync.SOLO);
+        pair.begin(pair.a, pair.b, volume, FIRST);
+        pair.a.await(volume, Sync.SOLO);
 
         assertThat(fault(Symptom.NONE)).contains(Fault.Kind.MEDIA);
-        assertThat(Files.mismatch(before, rig.image("b"))).isEqualTo(-1);
-        assertThat(rig.b.state(volume).otherCopies().older()).isTrue();
-        assertThatThrownBy(() -> rig.begin(rig.a, rig.b, volume, FIRST)).hasMessageContaining(device);
+        assertThat(Files.mismatch(before, pair.image("b"))).isEqualTo(-1);
+        assertThat(pair.b.state(volume).otherCopies().older()).isTrue();
+        assertThatThrownBy(() -> pair.begin(pair.a, pair.b, volume, FIRST)).hasMessageContaining(device);
     }
 }

@@ -2,70 +2,58 @@ package sfo.ops.volume.qemu;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
-import static sfo.ops.volume.qemu.MirrorRig.call;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Locale;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import sfo.ops.Sandbox;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.fs.FileSystemCheck;
 import sfo.ops.volume.qemu.daemon.FuseExport;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.plan.Resource;
 import sfo.testing.HostTest;
 
 /** Volumes without a recorded identity, damaged replicas, failed file systems and a QEMU without FUSE. */
 @HostTest
-@Timeout(120)
-class DamagedStorageTest {
-    private final MirrorRig rig;
-    private final Claim claim = MirrorRig.claim(1, "a");
+class DamagedStorageTest extends Sandbox {
+    private final MirrorPair pair = new MirrorPair(this);
+    private final Claim claim = claim(1, "a");
 
-    DamagedStorageTest() throws Exception {
-        rig = new MirrorRig();
-    }
-
-    @AfterEach
-    void end() throws Exception {
-        rig.end();
-    }
-
-    private Volume formatted(Volume.FileSystem type) throws Exception {
-        Volume volume = rig.a.volume(type);
-        rig.a.mirror.create(GROUP, volume, call());
-        rig.a.promote(volume, claim);
-        rig.a.mirror.format(GROUP, volume, call());
+    private Volume formatted(FileSystem type) throws Exception {
+        Volume volume = MirrorPair.volume(type);
+        pair.a.format(volume, claim);
         return volume;
     }
 
     @ParameterizedTest
     @EnumSource(names = {"EXT4", "XFS", "BTRFS"})
-    void volumeOfTheFirstReleaseGainsAnIdentityOnlyFromItsOwnDisk(Volume.FileSystem type) throws Exception {
+    void volumeOfTheFirstReleaseGainsAnIdentityOnlyFromItsOwnDisk(FileSystem type) throws Exception {
         Volume volume = formatted(type);
-        rig.a.demote(volume, claim);
-        Path identity = rig.a.mirror.records().resolve("g1/v1.identity");
+        pair.a.demote(volume, claim);
+        Path identity = pair.a.mirror.records().resolve("g1/v1.identity");
         String recorded = Files.readString(identity);
         Files.delete(identity);
-        Path image = rig.image("a");
-        Path own = Files.move(image, rig.folder.resolve("own"));
+        Path image = pair.image("a");
+        Path own = Files.move(image, dir.resolve("own"));
         new Backing(image, volume).make();
-        rig.exec.need(call(), "mkfs." + type.name().toLowerCase(Locale.ROOT), "-q", image.toString());
-        assertThatThrownBy(() -> rig.a.promote(volume, claim)).hasMessageContaining("is not the disk");
+        run("mkfs." + type.name().toLowerCase(Locale.ROOT), "-q", image);
+        assertThatThrownBy(() -> pair.a.promote(volume, claim)).hasMessageContaining("is not the disk");
         assertThat(identity).doesNotExist();
 
         Files.move(own, image, StandardCopyOption.REPLACE_EXISTING);
-        rig.a.promote(volume, claim);
+        pair.a.promote(volume, claim);
         assertThat(identity).hasContent(recorded);
     }
 
@@ -77,24 +65,23 @@ class DamagedStorageTest {
                 "EXT4 | debugfs -w -R 'sif data links_count 9' $0 | e2fsck -fn $0",
                 "XFS | xfs_db -x -c 'path /data' -c 'write core.nlinkv2 9' $0 | xfs_repair -n $0"
             })
-    void damagedReplicaIsRepaired(Volume.FileSystem type, String damage, String verify) throws Exception {
+    void damagedReplicaIsRepaired(FileSystem type, String damage, String verify) throws Exception {
         Volume volume = formatted(type);
-        String disk = rig.a.mirror.disk(GROUP, "v1").toString();
-        rig.exec.need(call(), "sh", "-c", damage, disk);
-        assertThat(rig.exec.run(call(), "sh", "-c", verify, disk).ok()).isFalse();
+        String disk = pair.a.mirror.disk(GROUP, "v1").toString();
+        run("sh", "-c", damage, disk);
+        assertThat(attempt("sh", "-c", verify, disk).ok()).isFalse();
         check(volume);
-        assertThat(rig.exec.run(call(), "sh", "-c", verify, disk).ok()).isTrue();
+        assertThat(attempt("sh", "-c", verify, disk).ok()).isTrue();
     }
 
     @Test
     void damagedBtrfsIsRefused() throws Exception {
-        Volume volume = formatted(Volume.FileSystem.BTRFS);
+        Volume volume = formatted(FileSystem.BTRFS);
         check(volume);
-        rig.exec.need(
-                call(),
+        run(
                 "dd",
                 "if=/dev/zero",
-                "of=" + rig.a.mirror.disk(GROUP, "v1"),
+                "of=" + pair.a.mirror.disk(GROUP, "v1"),
                 "bs=1M",
                 "seek=20",
                 "count=20",
@@ -103,28 +90,22 @@ class DamagedStorageTest {
     }
 
     private void check(Volume volume) throws Exception {
-        checker(rig.exec).apply(new Resource.CheckedFileSystem(GROUP, volume), call());
+        checker(EXEC).apply(new Resource.CheckedFileSystem(GROUP, volume), call());
     }
 
     private FileSystemCheck checker(Exec exec) {
-        return new FileSystemCheck(exec, (group, v) -> rig.a.mirror.disk(group, v.name()), rig.a.run);
+        return new FileSystemCheck(exec, (group, v) -> pair.a.mirror.disk(group, v.name()), pair.a.runtime);
     }
 
     /** The file "letter" exists only in the log. */
-    private Volume withDirtyLog(Volume.FileSystem type) throws Exception {
+    private Volume withDirtyLog(FileSystem type) throws Exception {
         Volume volume = formatted(type);
         onDisk("mount --mkdir $0 $1; echo flushed >$1/letter; sync $1/letter; xfs_io -x -c shutdown $1; umount $1");
         return volume;
     }
 
     private String onDisk(String script) throws Exception {
-        return rig.exec.need(
-                call(),
-                "sh",
-                "-ec",
-                script,
-                rig.a.mirror.disk(GROUP, "v1").toString(),
-                rig.a.point().toString());
+        return run("sh", "-ec", script, pair.a.mirror.disk(GROUP, "v1"), pair.a.point());
     }
 
     @ParameterizedTest
@@ -136,20 +117,20 @@ class DamagedStorageTest {
                 // Overwrites the version in the header of each log record.
                 "XFS | at=$(xfs_db -r -c sb -c 'addr logstart' -c daddr $0); for n in $(seq 0 63); do xfs_io -c 'pwrite '$(((${at##* } + n) * 512 + 8))' 4' $0; done"
             })
-    void damagedLogIsDiscardedOnlyIfLossIsAccepted(Volume.FileSystem type, String damage) throws Exception {
+    void damagedLogIsDiscardedOnlyIfLossIsAccepted(FileSystem type, String damage) throws Exception {
         Volume volume = withDirtyLog(type);
         onDisk(damage);
-        assertThat(checker(rig.exec).safeCheck(GROUP, volume, call())).isPresent();
+        assertThat(checker(EXEC).safeCheck(GROUP, volume, call())).isPresent();
         assertThatThrownBy(() -> check(volume)).hasMessageContaining("--accept-loss");
-        assertThatThrownBy(() -> rig.a.mount(volume, claim)).hasMessageContaining("--accept-loss");
+        assertThatThrownBy(() -> pair.a.mount(volume, claim)).hasMessageContaining("--accept-loss");
 
-        checker(rig.exec).apply(new Resource.CheckedFileSystem(GROUP, volume, true), call());
+        checker(EXEC).apply(new Resource.CheckedFileSystem(GROUP, volume, true), call());
         onDisk("mount --mkdir $0 $1; umount $1");
     }
 
     @ParameterizedTest
     @EnumSource(names = {"EXT4", "XFS"})
-    void soundLogSurvivesAnUnrelatedMountFailure(Volume.FileSystem type) throws Exception {
+    void soundLogSurvivesAnUnrelatedMountFailure(FileSystem type) throws Exception {
         Volume volume = withDirtyLog(type);
         Exec outOfMemory = new Exec(argv -> argv.get(0).equals("mount")
                 ? List.of("sh", "-c", "echo 'mount(2) system call failed: Cannot allocate memory.' >&2; exit 32")
@@ -168,21 +149,20 @@ class DamagedStorageTest {
         "EXT4, xfs_io -x -c shutdown $0",
         "XFS, xfs_io -x -c shutdown $0"
     })
-    void failedFileSystemIsNoticedAndMountedAgain(Volume.FileSystem type, String failure) throws Exception {
+    void failedFileSystemIsNoticedAndMountedAgain(FileSystem type, String failure) throws Exception {
         Volume volume = formatted(type);
-        rig.a.mount(volume, claim);
-        Resource.MountedVolume mounted = rig.a.mounted(volume, claim);
-        rig.exec.need(call(), "sh", "-ec", failure, rig.a.point().toString());
-        assertThat(rig.a.mount.holds(mounted, rig.a.mount.inspect(mounted, call())))
-                .isFalse();
-        rig.a.mount(volume, claim);
-        assertThat(Files.writeString(rig.a.point().resolve("data/letter"), "kept"))
+        pair.a.mount(volume, claim);
+        Resource.MountedVolume mounted = pair.a.mounted(volume, claim);
+        run("sh", "-ec", failure, pair.a.point());
+        assertThat(holds(pair.a.mount, mounted)).isFalse();
+        pair.a.mount(volume, claim);
+        assertThat(Files.writeString(pair.a.point().resolve("data/letter"), "kept"))
                 .hasContent("kept");
     }
 
     @Test
     void qemuWithoutTheFuseExportIsReported() {
-        assertThat(new FuseExport(rig.exec).lack()).isEmpty();
+        assertThat(new FuseExport(EXEC).lack()).isEmpty();
         Exec withoutFuse = new Exec(argv -> List.of("sh", "-c", "qemu-storage-daemon --help | grep -iv fuse"));
         assertThat(new FuseExport(withoutFuse).lack()).isPresent();
     }

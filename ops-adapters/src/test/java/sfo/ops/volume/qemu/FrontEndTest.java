@@ -1,17 +1,16 @@
 package sfo.ops.volume.qemu;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
-import static sfo.ops.volume.qemu.MirrorRig.call;
-import static sfo.ops.volume.qemu.MirrorRig.claim;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.util.Arrays;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.MirrorState.Sync;
@@ -21,26 +20,17 @@ import sfo.testing.HostTest;
 
 /** What the FUSE front end does with the requests that a loop device makes to discard or zero a range. */
 @HostTest
-class FrontEndTest {
+class FrontEndTest extends Sandbox {
     private static final int LENGTH = 1 << 20;
     /** A range that the file system does not use. */
-    private static final long OFFSET = MirrorRig.BYTES - 2 * LENGTH;
+    private static final long OFFSET = MirrorPair.SMALL - 2 * LENGTH;
 
-    private MirrorRig rig;
-    private Volume volume;
+    private final MirrorPair pair = new MirrorPair(this);
+    private final Volume volume = MirrorPair.volume(FileSystem.EXT4);
 
     @BeforeEach
     void serve() throws Exception {
-        rig = new MirrorRig();
-        volume = rig.a.volume(FileSystem.EXT4);
-        rig.serving(volume, claim(1, "a"));
-    }
-
-    @AfterEach
-    void end() throws Exception {
-        if (rig != null) {
-            rig.end();
-        }
+        pair.serve(volume, claim(1, "a"));
     }
 
     /** The replica's backing may be unable to punch a hole that the primary's can. */
@@ -70,17 +60,17 @@ class FrontEndTest {
     }
 
     private Exec.Output fallocate(String mode) throws HostException {
-        return rig.exec.run(call(), "fallocate", mode, "--offset=" + OFFSET, "--length=" + LENGTH, disk().toString());
+        return attempt("fallocate", mode, "--offset=" + OFFSET, "--length=" + LENGTH, disk());
     }
 
     private void assertReplicasHold(int value) throws Exception {
-        assertThat(read(rig.image("a"))).as("the primary").containsOnly(value);
-        assertThat(read(rig.image("b"))).as("the replica").containsOnly(value);
-        assertThat(rig.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
+        assertThat(read(pair.image("a"))).as("the primary").containsOnly(value);
+        assertThat(read(pair.image("b"))).as("the replica").containsOnly(value);
+        assertThat(pair.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
     }
 
     private Path disk() throws HostException {
-        return rig.a.mirror.disk(GROUP, volume.name());
+        return pair.a.mirror.disk(GROUP, volume.name());
     }
 
     private void fill(int value) throws Exception {

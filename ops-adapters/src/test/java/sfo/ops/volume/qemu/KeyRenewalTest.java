@@ -1,68 +1,49 @@
 package sfo.ops.volume.qemu;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
-import static sfo.ops.volume.qemu.MirrorRig.call;
-import static sfo.ops.volume.qemu.MirrorRig.claim;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import sfo.ops.volume.Appender;
-import sfo.ops.volume.SideBySide;
+import sfo.ops.Sandbox;
+import sfo.ops.volume.RecordWriter;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 
 /** The daemons of a volume with the policy BLOCK follow their certificate files while a client writes. */
-@Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@SideBySide
 @HostTest
-class KeyRenewalTest {
+class KeyRenewalTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
-    private static final Duration LIMIT = Duration.ofSeconds(30);
 
-    private MirrorRig rig;
-    private Volume volume;
-    private Appender appender;
+    private final MirrorPair pair = new MirrorPair(this);
+    private final Volume volume = MirrorPair.volume(FileSystem.EXT4, Volume.Mode.SYNCHRONOUS, Volume.LinkLoss.BLOCK);
+    private RecordWriter client;
 
     @BeforeEach
     void start() throws Exception {
-        rig = new MirrorRig();
-        volume = rig.a.volume(Volume.FileSystem.EXT4, Volume.Mode.SYNCHRONOUS, Volume.LinkLoss.BLOCK);
-        rig.serving(volume, FIRST);
-        appender = new Appender(rig.a.point().resolve("data/records"));
-        rig.atEnd(appender::finish);
-        awaitWrites();
-    }
-
-    @AfterEach
-    void end() throws Exception {
-        if (rig != null) {
-            rig.end();
-        }
+        pair.serve(volume, FIRST);
+        client = pair.startWriter();
     }
 
     @Test
     void thePrimaryChangesItsConnectionWithoutLeavingTheReplicaBehind() throws Exception {
         List<String> changes = new CopyOnWriteArrayList<>();
-        rig.a.mirror.watch((group, name) -> changes.add("a"));
-        rig.b.mirror.watch((group, name) -> changes.add("b"));
+        pair.a.mirror.watch((group, name) -> changes.add("a"));
+        pair.b.mirror.watch((group, name) -> changes.add("b"));
 
         for (String link : List.of("link-1", "link-0", "link-1")) {
-            renew(rig.a, "a");
-            await().atMost(LIMIT).until(() -> links().equals(List.of(link)));
-            awaitWrites();
+            renew(pair.a, "a");
+            until(() -> links().equals(List.of(link)));
+            client.awaitWrites();
         }
 
         assertThat(changes).as("appliances whose mirror changed its state").isEmpty();
@@ -71,46 +52,44 @@ class KeyRenewalTest {
 
     @Test
     void theReplicaChangesItsCertificateWhenTheLinkIsDown() throws Exception {
-        DaemonKeys keys = rig.b.mirror.side(GROUP, "v1").core.keys();
-        renew(rig.b, "b");
-        awaitWrites();
+        DaemonKeys keys = pair.b.side().core.keys();
+        renew(pair.b, "b");
+        client.awaitWrites();
         assertThat(keys.holdsCurrent(DaemonKeys.SERVER)).isFalse();
 
-        rig.cut();
-        await().atMost(LIMIT).until(() -> keys.holdsCurrent(DaemonKeys.SERVER));
-        rig.heal();
+        pair.cut();
+        until(() -> keys.holdsCurrent(DaemonKeys.SERVER));
+        pair.heal();
 
-        rig.a.await(volume, Sync.REPLICATING);
-        rig.b.await(volume, Sync.REPLICATING);
-        awaitWrites();
+        pair.a.await(volume, Sync.REPLICATING);
+        pair.b.await(volume, Sync.REPLICATING);
+        client.awaitWrites();
         assertReplicaIsEqual();
     }
 
     @Test
     void aCertificateThatTheDaemonRefusesLeavesTheLinkUpAndIsReported() throws Exception {
-        rig.a.mirror.with(GROUP, "v1", side -> rig.authority.expire("a"));
+        pair.a.mirror.with(GROUP, "v1", side -> pair.authority.expire("a"));
 
-        await().atMost(LIMIT)
-                .until(() -> !rig.a.mirror.findings(GROUP, volume, call()).isEmpty());
+        until(() -> !pair.a.mirror.findings(GROUP, volume, call()).isEmpty());
 
-        Reason finding = rig.a.mirror.findings(GROUP, volume, call()).get(0);
+        Reason finding = pair.a.mirror.findings(GROUP, volume, call()).get(0);
         assertThat(finding.code()).isEqualTo("CERTIFICATE-EXPIRING");
         assertThat(finding.text()).contains("has expired");
         assertThat(links()).containsExactly("link-0");
-        awaitWrites();
+        client.awaitWrites();
         assertReplicaIsEqual();
     }
 
     /** The lock keeps the daemon from reading half of the new files. */
-    private void renew(MirrorRig.Appliance appliance, String name) throws Exception {
-        appliance.mirror.with(GROUP, "v1", side -> rig.authority.keys(name));
+    private void renew(MirrorPair.Appliance appliance, String name) throws Exception {
+        appliance.mirror.with(GROUP, "v1", side -> pair.authority.keys(name));
     }
 
     private List<String> links() throws Exception {
-        return rig
+        return pair
                 .a
-                .mirror
-                .side(GROUP, "v1")
+                .side()
                 .coreDaemon
                 .execute(call(), "query-named-block-nodes", Map.of("flat", true))
                 .findValuesAsText("node-name")
@@ -119,15 +98,10 @@ class KeyRenewalTest {
                 .toList();
     }
 
-    private void awaitWrites() {
-        int then = appender.acknowledged();
-        await().atMost(LIMIT).until(() -> appender.acknowledged() > then + 20);
-    }
-
     private void assertReplicaIsEqual() throws Exception {
-        appender.finish();
-        assertThat(rig.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
-        rig.a.unmount(volume, FIRST);
-        assertThat(rig.mismatch()).isEqualTo(-1);
+        client.finish();
+        assertThat(pair.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
+        pair.a.unmount(volume, FIRST);
+        assertThat(pair.mismatch()).isEqualTo(-1);
     }
 }

@@ -2,8 +2,9 @@ package sfo.ops.volume.qemu;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static sfo.ops.Sandbox.call;
+import static sfo.ops.Sandbox.require;
+import static sfo.ops.Sandbox.until;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -12,12 +13,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.nbd.GenericNetlink;
@@ -123,14 +124,14 @@ class NbdDevicesTest {
     @Test
     @HostTest
     void aCoreDaemonOffersFlushesAndDurableWrites() throws Exception {
-        assumeTrue(Exec.find(StorageDaemon.TOOL).isPresent(), "skipped: no " + StorageDaemon.TOOL);
-        Call call = Call.within(Duration.ofSeconds(30));
+        require(StorageDaemon.TOOL);
+        Call call = call();
         Path backing = Files.write(folder.resolve("backing"), new byte[1 << 20]);
         Path socket = folder.resolve("nbd");
         StorageDaemon daemon = new StorageDaemon(new Exec(), folder, "core", event -> {});
         try {
             daemon.start(CoreDaemon.arguments(backing, false, true, 1 << 20, false), call);
-            new CoreDaemon(daemon, new DaemonKeys(new sfo.config.load.Settings.Tls(folder, folder, folder), folder))
+            new CoreDaemon(daemon, new DaemonKeys(new Settings.Tls(folder, folder, folder), folder))
                     .exportUnix(socket, call);
             try (KernelSocket client = KernelSocket.unix(socket)) {
                 NbdDevices.Export export = NbdDevices.hello(client, CoreDaemon.NODE);
@@ -145,8 +146,8 @@ class NbdDevicesTest {
             daemon.end(call);
         }
         // a process that has ended closes its sockets a moment later
-        await().untilAsserted(
-                        () -> assertThatThrownBy(() -> KernelSocket.unix(socket).close())
-                                .hasMessageContaining("cannot connect to " + socket));
+        until(() -> !Files.readString(Path.of("/proc/net/unix"), StandardCharsets.ISO_8859_1)
+                .contains(socket.toString()));
+        assertThatThrownBy(() -> KernelSocket.unix(socket).close()).hasMessageContaining("cannot connect to " + socket);
     }
 }

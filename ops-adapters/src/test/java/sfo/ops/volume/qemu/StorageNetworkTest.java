@@ -2,29 +2,21 @@ package sfo.ops.volume.qemu;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
-import static sfo.ops.volume.qemu.MirrorRig.call;
-import static sfo.ops.volume.qemu.MirrorRig.claim;
-import static sfo.ops.volume.qemu.MirrorRig.write;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import sfo.config.load.Settings;
+import sfo.ops.Samples;
+import sfo.ops.Sandbox;
 import sfo.ops.exec.Exec;
-import sfo.ops.volume.Authority;
-import sfo.ops.volume.Mirror;
-import sfo.ops.volume.SideBySide;
+import sfo.ops.volume.CertificateAuthority;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ResyncProgress;
@@ -34,115 +26,87 @@ import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 
 /** Who may speak to a mirror, and how much of the network a resync takes. */
-@Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@Execution(ExecutionMode.CONCURRENT)
-@SideBySide
 @HostTest
-class StorageNetworkTest {
+class StorageNetworkTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
     private static final long LIMIT = 1 << 20;
 
-    private MirrorRig rig;
-    private Volume volume;
-
-    @BeforeEach
-    void start() throws Exception {
-        rig = new MirrorRig();
-        volume = rig.a.volume(FileSystem.EXT4);
-    }
-
-    @AfterEach
-    void end() throws Exception {
-        if (rig != null) {
-            rig.end();
-        }
-    }
+    private final MirrorPair pair = new MirrorPair(this);
+    private final Volume volume = MirrorPair.volume(FileSystem.EXT4);
 
     @Test
     void onlyWhoHasKeysOfTheSameAuthorityReachesAReplica() throws Exception {
-        rig.serving(volume, FIRST);
-        write(rig.a.point().resolve("data/file"), 8);
-        Settings.Tls strange = new Authority(rig.exec, rig.folder.resolve("strange")).keys("a");
-        Settings.Tls pretended = new Settings.Tls(strange.key(), strange.certificate(), rig.a.keys.authority());
+        pair.serve(volume, FIRST);
+        writeRandom(pair.a.point().resolve("data/file"), 8);
+        Settings.Tls strange = new CertificateAuthority(dir.resolve("strange")).keys("a");
+        Settings.Tls pretended = new Settings.Tls(strange.key(), strange.certificate(), pair.a.keys.authority());
 
-        assertThat(asksForTheReplica(rig.a.keys).ok()).isTrue();
+        assertThat(asksForTheReplica(pair.a.keys).ok()).isTrue();
         assertThat(asksForTheReplica(pretended).ok()).isFalse();
-        assertThat(rig.b.mirror.side(GROUP, "v1").coreDaemon.lastWords())
-                .containsAnyOf("Verify failed", "known issuer");
+        assertThat(pair.b.side().coreDaemon.lastWords()).containsAnyOf("Verify failed", "known issuer");
         assertThat(asksInPlain().err()).contains("TLS negotiation required");
 
-        assertThat(rig.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
-        rig.a.unmount(volume, FIRST);
-        assertThat(rig.mismatch()).isEqualTo(-1);
+        assertThat(pair.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
+        pair.a.unmount(volume, FIRST);
+        assertThat(pair.mismatch()).isEqualTo(-1);
     }
 
     private Exec.Output asksInPlain() throws Exception {
-        return rig.a.in(() -> rig.exec.run(call(), "qemu-img", "info", "--image-opts", replica()));
+        return attempt(in(pair.a.namespace), "qemu-img", "info", "--image-opts", replica());
     }
 
     /** As a stranger would, past what QEMU itself checks of the keys that it is given. */
     private Exec.Output asksForTheReplica(Settings.Tls keys) throws Exception {
-        Path folder = Files.createTempDirectory(rig.folder, "client");
+        Path folder = Files.createTempDirectory(dir, "client");
         Files.createSymbolicLink(folder.resolve("ca-cert.pem"), keys.authority());
         Files.createSymbolicLink(folder.resolve("client-cert.pem"), keys.certificate());
         Files.createSymbolicLink(folder.resolve("client-key.pem"), keys.key());
-        return rig.a.in(() -> rig.exec.run(
-                call(),
+        return attempt(
+                in(pair.a.namespace),
                 "qemu-img",
                 "info",
                 "--object",
                 "tls-creds-x509,id=keys,endpoint=client,sanity-check=off,dir=" + folder,
                 "--image-opts",
-                replica() + ",tls-creds=keys,tls-hostname=" + Settings.Tls.MEMBER));
+                replica() + ",tls-creds=keys,tls-hostname=" + Settings.Tls.MEMBER);
     }
 
     private String replica() throws Exception {
-        String export = rig.a
-                .mirror
-                .side(GROUP, "v1")
-                .needRecord()
-                .target()
-                .orElseThrow()
-                .export();
-        return "driver=nbd,server.type=inet,server.host=" + rig.b.address + ",server.port=" + MirrorRig.PORT
+        String export = pair.a.side().needRecord().target().orElseThrow().export();
+        return "driver=nbd,server.type=inet,server.host=" + pair.b.address + ",server.port=" + Samples.MIRROR_PORT
                 + ",export=" + export;
     }
 
     @Test
     void whatKeepsTheSidesFromTrustingOneAnotherIsSaid() throws Exception {
-        for (MirrorRig.Appliance each : List.of(rig.a, rig.b)) {
-            each.mirror.create(GROUP, volume, call());
-        }
-        rig.a.promote(volume, FIRST);
-        rig.authority.expire("b");
-        assertThatThrownBy(() -> rig.begin(rig.a, rig.b, volume, FIRST))
-                .hasMessageContaining(rig.b.keys.certificate() + " has expired")
+        pair.b.mirror.create(GROUP, volume, call());
+        pair.a.mirror.create(GROUP, volume, call());
+        pair.a.promote(volume, FIRST);
+        pair.authority.expire("b");
+        assertThatThrownBy(() -> pair.begin(pair.a, pair.b, volume, FIRST))
+                .hasMessageContaining(pair.b.keys.certificate() + " has expired")
                 .hasMessageContaining("sfo agent keys");
 
-        rig.authority.keys("b");
-        Target target = rig.b.in(() -> rig.b.mirror.openTarget(GROUP, volume, FIRST, false, call()));
-        rig.authority.expire("a");
-        assertThatThrownBy(() -> connect(target)).hasMessageContaining(rig.a.keys.certificate() + " has expired");
+        pair.authority.keys("b");
+        Target target = pair.b.openTarget(volume, FIRST, false);
+        pair.authority.expire("a");
+        assertThatThrownBy(() -> connect(target)).hasMessageContaining(pair.a.keys.certificate() + " has expired");
 
-        rig.authority.keys("a");
+        pair.authority.keys("a");
         exportAsAnOlderAgentDid(target);
         assertThatThrownBy(() -> connect(target))
-                .hasMessageContaining("cannot connect to " + rig.b.address)
+                .hasMessageContaining("cannot connect to " + pair.b.address)
                 .hasMessageContaining("older agent without TLS");
 
-        rig.mirror(rig.a, rig.b, volume, FIRST);
+        pair.mirror(pair.a, pair.b, volume, FIRST);
     }
 
     private void connect(Target target) throws Exception {
-        rig.a.in(() -> {
-            Mirror.OtherSide other = MirrorRig.other(rig.b, volume, FIRST, target);
-            rig.a.mirror.connect(GROUP, volume, FIRST, target, false, other, call());
-            return 0;
-        });
+        pair.a.connect(volume, FIRST, target, false, pair.b.asReplica(volume, FIRST, target, () -> {}));
     }
 
     private void exportAsAnOlderAgentDid(Target target) throws Exception {
-        rig.b.mirror.with(GROUP, "v1", side -> {
+        pair.b.mirror.with(GROUP, "v1", side -> {
             side.core.stopExport(call());
             Map<String, String> at = Map.of("host", target.host(), "port", String.valueOf(target.port()));
             side.coreDaemon.execute(call(), "nbd-server-start", Map.of("addr", Map.of("type", "inet", "data", at)));
@@ -155,39 +119,29 @@ class StorageNetworkTest {
 
     @Test
     void aResyncKeepsToItsLimitAndClientsAreNeverHeldBackByIt() throws Exception {
-        rig.limitResyncs(LIMIT);
-        for (MirrorRig.Appliance each : List.of(rig.a, rig.b)) {
-            each.mirror.create(GROUP, volume, call());
-        }
-        rig.a.promote(volume, FIRST);
-        rig.a.mirror.format(GROUP, volume, call());
-        rig.a.mount(volume, FIRST);
-        write(rig.a.point().resolve("data/file"), 16);
-        rig.begin(rig.a, rig.b, volume, FIRST);
+        pair.limitResyncs(LIMIT);
+        pair.b.mirror.create(GROUP, volume, call());
+        pair.a.format(volume, FIRST);
+        pair.a.mount(volume, FIRST);
+        writeRandom(pair.a.point().resolve("data/file"), 16);
+        pair.begin(pair.a, pair.b, volume, FIRST);
         assertThat(job("mirror").path("speed").asLong()).isEqualTo(LIMIT);
         assertThat(job("mirror").path("ready").asBoolean()).isFalse();
         assertThat(advancingCopy().totalBytes()).as("the full copy").isGreaterThanOrEqualTo(volume.bytes());
 
-        rig.limitResyncs(1000 * LIMIT);
-        rig.mirror(rig.a, rig.b, volume, FIRST);
+        pair.limitResyncs(1000 * LIMIT);
+        pair.mirror(pair.a, pair.b, volume, FIRST);
         assertThat(job("mirror").path("speed").asLong()).as("once in sync").isZero();
-        assertThat(rig.a.state(volume).resync()).isEmpty();
+        assertThat(pair.a.state(volume).resync()).isEmpty();
 
-        rig.limitResyncs(LIMIT);
-        rig.b.in(() -> {
-            rig.b.mirror.closeTarget(GROUP, volume, false, call());
-            return 0;
-        });
-        rig.a.await(volume, Sync.SOLO);
-        write(rig.a.point().resolve("data/file"), 16);
-        rig.begin(rig.a, rig.b, volume, FIRST);
-        Awaitility.await("what changed is copied")
-                .until(() -> job("copy").path("speed").asLong() == LIMIT);
+        pair.limitResyncs(LIMIT);
+        pair.b.closeTarget(volume, false);
+        pair.a.await(volume, Sync.SOLO);
+        writeRandom(pair.a.point().resolve("data/file"), 16);
+        pair.begin(pair.a, pair.b, volume, FIRST);
+        until("what changed is copied", () -> job("copy").path("speed").asLong() == LIMIT);
         assertThat(advancingCopy().totalBytes()).as("only the changes").isBetween(16L << 20, volume.bytes() - 1);
-        rig.a.in(() -> {
-            rig.a.mirror.disconnect(GROUP, volume, call());
-            return 0;
-        });
+        pair.a.disconnect(volume);
     }
 
     /** Waits until the primary has reported two different stages of an unfinished copy. */
@@ -199,7 +153,7 @@ class StorageNetworkTest {
         return Awaitility.await("more than " + bytes + " bytes are copied")
                 .atMost(60, TimeUnit.SECONDS)
                 .until(
-                        () -> rig.a.state(volume).resync().orElseThrow(),
+                        () -> pair.a.state(volume).resync().orElseThrow(),
                         now -> now.phase().equals(ResyncProgress.COPYING)
                                 && now.doneBytes() > bytes
                                 && now.remainingBytes() > 0);
@@ -208,7 +162,7 @@ class StorageNetworkTest {
     /** As the primary's daemon tells of it; missing if there is none. */
     private JsonNode job(String id) throws Exception {
         JsonNode[] found = new JsonNode[1];
-        rig.a.mirror.with(
+        pair.a.mirror.with(
                 GROUP, "v1", side -> found[0] = side.coreDaemon.execute(call(), "query-block-jobs", Map.of()));
         for (JsonNode job : found[0]) {
             if (job.path("device").asText().equals(id)) {

@@ -1,17 +1,15 @@
 package sfo.ops.volume.qemu;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
-import static sfo.ops.volume.qemu.MirrorRig.call;
-import static sfo.ops.volume.qemu.MirrorRig.claim;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
 
 import java.time.Instant;
-import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import sfo.ops.Sandbox;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
@@ -19,66 +17,53 @@ import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 
 /** When a storage daemon that does not respond is killed. */
-@Timeout(value = 120, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ResourceLock("mounts")
 @HostTest
-class StuckVolumeTest {
+class StuckVolumeTest extends Sandbox {
+    private final MirrorPair pair = new MirrorPair(this);
+    private final Volume volume = MirrorPair.volume(FileSystem.EXT4);
+
+    @BeforeEach
+    void serve() throws Exception {
+        pair.serve(volume, claim(1, "a"));
+        pair.a.unmount(volume, claim(1, "a"));
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"PRIMARY", "SECONDARY"})
     void findsAndKillsOnlyAHungDaemon(Role role) throws Exception {
-        MirrorRig rig = new MirrorRig();
-        try {
-            Volume volume = rig.a.volume(Volume.FileSystem.EXT4);
-            rig.serving(volume, claim(1, "a"));
-            rig.a.unmount(volume, claim(1, "a"));
-            MirrorRig.Appliance appliance = role == Role.PRIMARY ? rig.a : rig.b;
-            VolumeHealth health = appliance.mirror.health(GROUP, volume);
-            assertThat(health.diagnose(Symptom.STUCK, call())).isEmpty();
-            assertThat(health.diagnose(Symptom.STUCK, call()))
-                    .as("an idle disk is not hung")
-                    .isEmpty();
+        MirrorPair.Appliance appliance = role == Role.PRIMARY ? pair.a : pair.b;
+        VolumeHealth health = appliance.mirror.health(GROUP, volume);
+        assertThat(health.diagnose(Symptom.STUCK, call())).isEmpty();
+        assertThat(health.diagnose(Symptom.STUCK, call()))
+                .as("an idle disk is not hung")
+                .isEmpty();
 
-            StorageDaemon daemon = appliance.mirror.side(GROUP, volume.name()).coreDaemon;
-            rig.exec.need(call(), "kill", "-STOP", String.valueOf(daemon.pid().orElseThrow()));
-            assertThat(health.diagnose(Symptom.STUCK, call()))
-                    .get()
-                    .extracting(Fault::kind, Fault::hangs)
-                    .containsExactly(Fault.Kind.DAEMON, true);
+        StorageDaemon daemon = appliance.side().coreDaemon;
+        run("kill", "-STOP", daemon.pid().orElseThrow());
+        assertThat(health.diagnose(Symptom.STUCK, call()))
+                .get()
+                .extracting(Fault::kind, Fault::hangs)
+                .containsExactly(Fault.Kind.DAEMON, true);
 
-            health.killHung(call());
-            assertThat(daemon.running()).isFalse();
-        } finally {
-            rig.end();
-        }
+        health.killHung(call());
+        assertThat(daemon.running()).isFalse();
     }
 
     @Test
     void waitsForASlowDaemonThatMayHoldTheOlderState() throws Exception {
-        MirrorRig rig = new MirrorRig();
-        try {
-            Volume volume = rig.a.volume(Volume.FileSystem.EXT4);
-            rig.serving(volume, claim(1, "a"));
-            rig.a.unmount(volume, claim(1, "a"));
-            rig.b.mirror.with(GROUP, volume.name(), side -> {
-                side.save(side.needRecord().in(Sync.INCONSISTENT, Instant.now()));
-                long pid = side.coreDaemon.pid().orElseThrow();
-                rig.exec.need(
-                        call(),
-                        "sh",
-                        "-c",
-                        "kill -STOP $0; (sleep 2; kill -CONT $0) >/dev/null 2>&1 &",
-                        String.valueOf(pid));
+        pair.b.mirror.with(GROUP, volume.name(), side -> {
+            side.save(side.needRecord().in(Sync.INCONSISTENT, Instant.now()));
+            long pid = side.coreDaemon.pid().orElseThrow();
+            run("sh", "-c", "kill -STOP $0; (sleep 2; kill -CONT $0) >/dev/null 2>&1 &", pid);
 
-                Secondary.stopExport(side, call());
+            Secondary.stopExport(side, call());
 
-                assertThat(side.coreDaemon.running()).isTrue();
-                assertThat(side.core.servesPrimary(call())).isFalse();
-            });
-        } finally {
-            rig.end();
-        }
+            assertThat(side.coreDaemon.running()).isTrue();
+            assertThat(side.core.servesPrimary(call())).isFalse();
+        });
     }
 }

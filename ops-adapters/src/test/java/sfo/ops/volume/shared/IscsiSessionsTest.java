@@ -2,6 +2,8 @@ package sfo.ops.volume.shared;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Sandbox.call;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,7 +16,6 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Mirror;
-import sfo.ops.volume.qemu.MirrorRig;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Volume;
 import sfo.testing.Scripts;
@@ -50,10 +51,6 @@ class IscsiSessionsTest {
         Path tool = folder.resolve("iscsiadm");
         Scripts.write(tool, "#!/bin/sh\ncd " + folder + "\necho \"$*\" >>asked\ndisk='" + TARGET + "'\n" + script);
         return new IscsiSessions(new Exec(), tool.toString(), folder.resolve("sessions"));
-    }
-
-    private static Call call() {
-        return Call.within(Duration.ofSeconds(20));
     }
 
     @Test
@@ -97,7 +94,7 @@ class IscsiSessionsTest {
                 folder.resolve("a"), "10.0.0.1", new Exec(), new Reservations(new Exec()), answering(refusing));
         Path lun = Path.of(Volume.LUN + TARGET.substring("ip-".length()) + 0);
         Volume volume = SharedDiskTest.on(lun);
-        Mirror.Found found = disk.reach(MirrorRig.GROUP, volume, call());
+        Mirror.Found found = disk.reach(GROUP, volume, call());
         assertThat(found.state().sync()).isEqualTo(MirrorState.Sync.FAILED);
         assertThat(found.state().detail()).contains("authorization failure");
         assertThat(found.unguarded()).hasValueSatisfying(why -> assertThat(why).contains("authorization failure"));

@@ -3,11 +3,13 @@ package sfo.ops.volume.shared;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
-import static sfo.ops.volume.qemu.MirrorRig.claim;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
+import static sfo.ops.Sandbox.call;
+import static sfo.ops.Sandbox.holds;
+import static sfo.ops.Sandbox.sparseFile;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -92,14 +94,8 @@ class ReservationsTest {
     @BeforeEach
     void disk() throws IOException {
         device = Files.createDirectory(folder.resolve("disk")).resolve("device");
-        try (RandomAccessFile file = new RandomAccessFile(device.toFile(), "rw")) {
-            file.setLength(32 << 20);
-        }
+        sparseFile(device, 32 << 20);
         volume = SharedDiskTest.on(device);
-    }
-
-    private static Call call() {
-        return Call.within(Duration.ofSeconds(20));
     }
 
     private Reservations answering(String name, String script) throws IOException {
@@ -142,13 +138,13 @@ class ReservationsTest {
         a.apply(first, call());
         a.apply(first, call());
         assertThat(reserved()).isEqualTo("a");
-        assertThat(a.holds(first, a.inspect(first, call()))).isTrue();
+        assertThat(holds(a, first)).isTrue();
 
         PrimaryVolume second = under(claim(2, "b"));
         b.apply(second, call());
         assertThat(reserved()).isEqualTo("b");
         assertThat(folder.resolve("disk/key-a")).doesNotExist();
-        assertThat(a.holds(first, a.inspect(first, call()))).isFalse();
+        assertThat(holds(a, first)).isFalse();
         MirrorState lost = a.state(GROUP, volume, call());
         assertThat(lost.role()).isEqualTo(Role.PRIMARY);
         assertThat(lost.sync()).isEqualTo(Sync.FAILED);
@@ -240,7 +236,7 @@ class ReservationsTest {
         b.revert(fourth, before, call());
         assertThat(registered("b")).isEqualTo(was.toString());
         assertThat(reserved()).isEqualTo("b");
-        assertThat(b.holds(second, b.inspect(second, call()))).isTrue();
+        assertThat(holds(b, second)).isTrue();
     }
 
     /** It answered otherwise when the failover was allowed. */
@@ -263,7 +259,7 @@ class ReservationsTest {
                 .hasValueSatisfying(why -> assertThat(why).contains("apt-get install sg3-utils"));
         PrimaryVolume second = under(claim(2, "b"));
         b.apply(second, call());
-        assertThat(b.holds(second, b.inspect(second, call()))).isTrue();
+        assertThat(holds(b, second)).isTrue();
         assertThat(b.state(GROUP, volume, call()).sync()).isEqualTo(Sync.REPLICATING);
         b.revert(second, Facts.of("role", "replica"), call());
         assertThat(b.state(GROUP, volume, call()).sync()).isEqualTo(Sync.CLEAN);

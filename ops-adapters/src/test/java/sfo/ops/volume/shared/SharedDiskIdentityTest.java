@@ -2,20 +2,19 @@ package sfo.ops.volume.shared;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static sfo.ops.Samples.claim;
+import static sfo.ops.Sandbox.call;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.volume.qemu.MirrorRig;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
@@ -48,10 +47,6 @@ class SharedDiskIdentityTest {
         volume = SharedDiskTest.on(device);
     }
 
-    private static Call call() {
-        return Call.within(Duration.ofSeconds(20));
-    }
-
     /** A newly started agent, so that only stored facts count. */
     private SharedDisk agent(String name) {
         Exec persist = new Exec(argv -> {
@@ -68,7 +63,7 @@ class SharedDiskIdentityTest {
     }
 
     private PrimaryVolume primary(String name, int generation) {
-        return new PrimaryVolume("g1", volume, name, MirrorRig.claim(generation, name));
+        return new PrimaryVolume("g1", volume, name, claim(generation, name));
     }
 
     private MirrorState state(String name) throws HostException {
@@ -87,7 +82,7 @@ class SharedDiskIdentityTest {
 
     private void joinB(String link) throws HostException {
         agent("b").create("g1", volume, call());
-        agent("b").targetSynced("g1", volume, MirrorRig.claim(1, "a"), link, call());
+        agent("b").targetSynced("g1", volume, claim(1, "a"), link, call());
     }
 
     private void wwid(String name, String wwid) throws IOException {

@@ -2,18 +2,15 @@ package sfo.ops.volume.shared;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
-import static sfo.ops.volume.qemu.MirrorRig.claim;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
 
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import sfo.ops.Samples;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.CommandsContract;
 import sfo.ops.exec.Native;
@@ -31,13 +28,8 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
 import sfo.testing.HostTest;
 
 /** Two appliances, a and b, reach one disk; each knows by itself whether it may mount it. */
-@Timeout(120)
-@ResourceLock("mounts")
 @HostTest
 class SharedDiskTest extends CommandsContract<PrimaryVolume> {
-    @TempDir
-    Path folder;
-
     private Path device;
     private Volume volume;
     private SharedDisk a;
@@ -45,29 +37,21 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
 
     /** A volume on that disk, which a and b reach. */
     static Volume on(Path disk) {
-        return new Volume(
-                "disk",
-                32 << 20,
-                FileSystem.EXT4,
-                Volume.Mode.SYNCHRONOUS,
-                Volume.LinkLoss.SOLO,
-                10810,
-                Map.of("a", Volume.SHARED + disk, "b", Volume.SHARED + disk));
+        return Samples.volume(
+                "disk", 32 << 20, FileSystem.EXT4, Map.of("a", Volume.SHARED + disk, "b", Volume.SHARED + disk));
     }
 
     @BeforeEach
     void start() throws Exception {
-        device = folder.resolve("device");
-        try (RandomAccessFile file = new RandomAccessFile(device.toFile(), "rw")) {
-            file.setLength(32 << 20);
-        }
-        Path link = Files.createSymbolicLink(folder.resolve("by-id"), device);
+        device = dir.resolve("device");
+        sparseFile(device, 32 << 20);
+        Path link = Files.createSymbolicLink(dir.resolve("by-id"), device);
         volume = on(link);
-        a = new SharedDisk(folder.resolve("a"), "10.0.0.1", exec);
-        b = new SharedDisk(folder.resolve("b"), "10.0.0.2", exec);
+        a = new SharedDisk(dir.resolve("a"), "10.0.0.1", exec);
+        b = new SharedDisk(dir.resolve("b"), "10.0.0.2", exec);
         a.create(GROUP, volume, call());
         b.create(GROUP, volume, call());
-        exec.need(call(), "mkfs.ext4", "-q", device.toString());
+        run("mkfs.ext4", "-q", device);
     }
 
     @Override
@@ -89,35 +73,29 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
     /** As a boot does. */
     @Override
     protected void takeAway() throws Exception {
-        RecordFile file = new RecordFile(GROUP, "disk", folder.resolve("b").resolve(GROUP));
+        RecordFile file = new RecordFile(GROUP, "disk", dir.resolve("b").resolve(GROUP));
         MirrorRecord last = file.need();
         file.save(last.was(last.role(), last.sync(), last.since(), "an earlier boot"));
-        b = new SharedDisk(folder.resolve("b"), "10.0.0.2", exec);
+        b = new SharedDisk(dir.resolve("b"), "10.0.0.2", exec);
     }
 
     /** The partition stands for a real disk, because a loop device itself is not locked. */
     @Test
     void diskIsBusyOnAStandbyUntilItIsPromoted() throws Exception {
-        String loop = exec.need(
-                        call(), "sh", "-ec", "truncate -s 40M $0; losetup --find --show --partscan $0", folder + "/lun")
-                .strip();
+        String loop = sh("truncate -s 40M lun; losetup --find --show --partscan lun");
         Path disk = Path.of(loop + "p1");
-        SharedDisk standby = new SharedDisk(folder.resolve("standby"), "10.0.0.2", exec);
+        SharedDisk standby = new SharedDisk(dir.resolve("standby"), "10.0.0.2", exec);
         Volume shared = on(disk);
-        try {
-            exec.need(call(), "addpart", loop, "1", "2048", "65536");
-            exec.need(call(), "mkfs.ext4", "-q", disk.toString());
-            standby.create(GROUP, shared, call());
-            standby.openTarget(GROUP, shared, claim(1, "a"), false, call());
-            standby.state(GROUP, shared, call());
-            assertThat(Native.isUsed(disk)).isTrue();
+        run("addpart", loop, "1", "2048", "65536");
+        run("mkfs.ext4", "-q", disk);
+        standby.create(GROUP, shared, call());
+        standby.openTarget(GROUP, shared, claim(1, "a"), false, call());
+        standby.state(GROUP, shared, call());
+        assertThat(Native.isUsed(disk)).isTrue();
 
-            standby.apply(new PrimaryVolume(GROUP, shared, "b", claim(2, "b")), call());
-            standby.state(GROUP, shared, call());
-            assertThat(Native.isUsed(disk)).isFalse();
-        } finally {
-            exec.need(call(), "losetup", "--detach", loop);
-        }
+        standby.apply(new PrimaryVolume(GROUP, shared, "b", claim(2, "b")), call());
+        standby.state(GROUP, shared, call());
+        assertThat(Native.isUsed(disk)).isFalse();
     }
 
     private MirrorState state(SharedDisk of) throws Exception {
@@ -155,16 +133,16 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
 
     @Test
     void whatIsOnItIsKeptAndSeenByTheOther() throws Exception {
-        exec.need(call(), "wipefs", "--all", device.toString());
+        run("wipefs", "--all", device);
         a.format(GROUP, volume, call());
         Adapter<MountedVolume> mounts = new FileSystemMount(exec, (group, on) -> SharedDisk.device(on));
         MountedVolume here =
-                new MountedVolume(GROUP, volume, folder.resolve("mounted").toString(), claim(1, "a"));
+                new MountedVolume(GROUP, volume, dir.resolve("mounted").toString(), claim(1, "a"));
         Facts before = mounts.inspect(here, call());
         mounts.apply(here, call());
         try {
-            Files.writeString(folder.resolve("mounted/data/file"), "kept");
-            assertThat(mounts.holds(here, mounts.inspect(here, call()))).isTrue();
+            Files.writeString(dir.resolve("mounted/data/file"), "kept");
+            assertThat(holds(mounts, here)).isTrue();
             assertThatThrownBy(() -> b.apply(resource(), call()))
                     .hasMessageContaining(device + ", is in use by this host");
         } finally {
@@ -173,7 +151,7 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
         b.format(GROUP, volume, call());
         mounts.apply(here, call());
         try {
-            assertThat(folder.resolve("mounted/data/file")).hasContent("kept");
+            assertThat(dir.resolve("mounted/data/file")).hasContent("kept");
         } finally {
             mounts.revert(here, before, call());
         }
@@ -183,8 +161,8 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
     void anotherFileSystemAtThePathIsLeftUntouched() throws Exception {
         apply();
         takeAway();
-        exec.need(call(), "mkfs.ext4", "-qF", device.toString());
-        Path before = Files.copy(device, folder.resolve("before"));
+        run("mkfs.ext4", "-qF", device);
+        Path before = Files.copy(device, dir.resolve("before"));
         assertIs(b.reach(GROUP, volume, call()).state(), Role.IDLE, Sync.FAILED);
         assertThatThrownBy(() -> b.apply(resource(), call())).hasMessageContaining("is not the disk of volume");
         assertThatThrownBy(() -> b.format(GROUP, volume, call())).hasMessageContaining("is not the disk of volume");

@@ -2,11 +2,9 @@ package sfo.ops.volume.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
+import static sfo.ops.Samples.GROUP;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -14,12 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import sfo.ops.exec.Exec;
 import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.Volume;
-import sfo.testing.KernelSupport;
 import sfo.testing.LongTest;
 
 /** Each appliance has a btrfs on a loop device. */
@@ -27,8 +23,7 @@ import sfo.testing.LongTest;
 class BtrfsSnapshotsTest extends SnapshotMirrorContract {
     @Override
     void assumePossible() throws Exception {
-        assumeTrue(Exec.find("mkfs.btrfs").isPresent(), "needs btrfs-progs");
-        KernelSupport.assume(Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "btrfs");
+        requireBtrfs();
     }
 
     @Override
@@ -40,11 +35,9 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
     Pool pool(String appliance) throws Exception {
         Path root = Files.createDirectories(folder.resolve(appliance).resolve("pool"));
         Path image = folder.resolve(appliance + ".img");
-        try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
-            file.setLength(256 << 20);
-        }
-        exec.need(call(), "mkfs.btrfs", "-q", image.toString());
-        exec.need(call(), "mount", "-o", "loop", image.toString(), root.toString());
+        sparseFile(image, 256 << 20);
+        run("mkfs.btrfs", "-q", image);
+        run("mount", "-o", "loop", image, root);
         return new Btrfs(root);
     }
 
@@ -115,12 +108,7 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
         @Override
         public void fill(int mebibytes) throws Exception {
             long bytes = Files.getFileStore(root).getUsableSpace() - ((long) mebibytes << 20);
-            exec.need(
-                    call(),
-                    "fallocate",
-                    "-l",
-                    String.valueOf(bytes),
-                    root.resolve("full").toString());
+            run("fallocate", "-l", bytes, root.resolve("full"));
         }
 
         @Override
@@ -131,7 +119,7 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
         @Override
         public Path replace() throws Exception {
             Path place = root.resolve("tank");
-            exec.need(call(), "btrfs", "subvolume", "create", place.toString());
+            run("btrfs", "subvolume", "create", place);
             return Files.createFile(place.resolve("own"));
         }
 
@@ -146,7 +134,7 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
     void retryingARefusedVolumeElsewhereKeepsAnotherVolumesSubvolume() throws Exception {
         b.mirror.destroy(GROUP, b.volume, call());
         b.mirror.create(GROUP, b.volume, call());
-        exec.need(call(), "btrfs", "subvolume", "create", b.tank().toString());
+        run("btrfs", "subvolume", "create", b.tank());
         FileSystems.folders(b.tank());
         Path served = Files.writeString(b.tank().resolve("data/served"), "of another group");
         b.mirror.create(GROUP, b.volume.on(Map.of("b", b.pool.backing("elsewhere"))), call());
@@ -159,7 +147,7 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
         for (Appliance each : List.of(a, b)) {
             each.mirror.destroy(GROUP, each.volume, call());
         }
-        exec.need(call(), "btrfs", "subvolume", "create", a.tank().toString());
+        run("btrfs", "subvolume", "create", a.tank());
         Path data = Files.createDirectory(a.tank().resolve("data"));
         Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx------"));
         a.write("first", 1);
@@ -184,7 +172,7 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
                 .hasMessageContaining("expected a writable subvolume");
         Path outer = a.tank().resolveSibling("outer");
         for (Path each : List.of(outer, outer.resolve("inner"))) {
-            exec.need(call(), "btrfs", "subvolume", "create", each.toString());
+            run("btrfs", "subvolume", "create", each);
         }
         assertThatThrownBy(() -> a.mirror.adopt(GROUP, a.volume.on(Map.of("a", Volume.SUBVOLUME + outer)), call()))
                 .hasMessageContaining("contains nested subvolumes")

@@ -2,9 +2,8 @@ package sfo.ops.volume.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
-import static sfo.ops.volume.qemu.MirrorRig.claim;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,18 +22,18 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.config.load.Settings;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.CommandsContract;
 import sfo.ops.api.HostException;
 import sfo.ops.autoservice.SnapServices;
 import sfo.ops.autoservice.SnapshotVolume;
-import sfo.ops.exec.Exec;
-import sfo.ops.volume.Authority;
+import sfo.ops.volume.CertificateAuthority;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.fs.BtrfsVolume;
@@ -43,7 +42,6 @@ import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.PoolVolume;
 import sfo.ops.volume.fs.Zfs;
-import sfo.ops.volume.qemu.MirrorRig;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.AutoService;
@@ -62,9 +60,8 @@ import sfo.testing.HostTest;
 import sfo.testing.Ports;
 
 /** Two appliances, a and b, each with a real pool of its own; a serves the volume, and b has its snapshots. */
-@Timeout(180)
-@ResourceLock("mounts")
 @HostTest
+@Execution(ExecutionMode.SAME_THREAD)
 abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     static final Claim FIRST = claim(1, "a");
     static final Claim SECOND = claim(2, "b");
@@ -123,7 +120,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
 
     @BeforeAll
     static void keys() throws Exception {
-        Authority authority = new Authority(new Exec(), home.resolve("keys"));
+        CertificateAuthority authority = new CertificateAuthority(home.resolve("keys"));
         for (String appliance : List.of("a", "b")) {
             authority.keys(appliance);
             KEYS.put(appliance, authority.context(appliance));
@@ -148,7 +145,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     @BeforeEach
     void aServesAndBHasItsFirstSnapshot() throws Exception {
         folder = Files.createTempDirectory(home, "test");
-        assumeTrue("root".equals(System.getProperty("user.name")), "needs root to mount");
+        require();
         assumePossible();
         port = Ports.reserve();
         a = new Appliance("a", "127.0.0.2");
@@ -203,7 +200,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         private SnapshotMirror agent() {
             // snapshots do not read these files
             StorageNetwork network =
-                    new StorageNetwork(address, new sfo.config.load.Settings.Tls(folder, folder, folder), limit, false);
+                    new StorageNetwork(address, new Settings.Tls(folder, folder, folder), limit, false);
             return new SnapshotMirror(records(), network, () -> keys, every, exec, zfs(pool));
         }
 
@@ -264,7 +261,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         }
 
         void write(String file, int mebibytes) throws IOException {
-            MirrorRig.write(tank().resolve(file), mebibytes);
+            writeRandom(tank().resolve(file), mebibytes);
         }
 
         String lastWhole() throws Exception {
@@ -289,9 +286,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
 
     /** Waits until b's last snapshot has a's version of the file. */
     void awaitSame(String file) {
-        Awaitility.await(file)
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> b.pool.has(file, a.tank().resolve(file)));
+        until(file, () -> b.pool.has(file, a.tank().resolve(file)));
     }
 
     // --- The adapter contract, on the replica
@@ -340,9 +335,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     /** Waits for a complete replication round that starts after this call. */
     private void awaitNextRound() throws HostException {
         Instant now = Instant.now();
-        Awaitility.await("the next round")
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> b.state().since().orElseThrow().isAfter(now));
+        until("the next round", () -> b.state().since().orElseThrow().isAfter(now));
     }
 
     @Test
@@ -353,7 +346,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         a.write("long", 12);
         String whole = b.lastWhole();
         connect(a, b, FIRST);
-        Awaitility.await("some of it is there").atMost(Duration.ofSeconds(30)).until(b.pool::hasSome);
+        until("some of it is there", b.pool::hasSome);
         assertThat(a.state().sync()).isEqualTo(Sync.SYNCING);
         b.restartAgent();
         a.await(Role.PRIMARY, Sync.SOLO);
@@ -402,8 +395,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         a.promote(THIRD);
         MirroredVolume mirrored = new MirroredVolume(GROUP, a.volume, THIRD, back);
         a.mirror.mirrored().apply(mirrored, call());
-        assertThat(a.mirror.mirrored().holds(mirrored, a.mirror.mirrored().inspect(mirrored, call())))
-                .isTrue();
+        assertThat(holds(a.mirror.mirrored(), mirrored)).isTrue();
         assertThat(b.pool.has("last-of-b", a.tank().resolve("last-of-b"))).isTrue();
         assertThat(b.state().sync()).isEqualTo(Sync.REPLICATING);
         assertThat(b.pool.others()).isEmpty();
@@ -445,7 +437,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         Target toA = a.mirror.openTarget(GROUP, a.volume, SECOND, true, call());
         b.serve(SECOND);
         b.mirror.mirrored().apply(new MirroredVolume(GROUP, b.volume, SECOND, toA), call());
-        Awaitility.await().until(() -> services(b).names(call()).contains(second));
+        until(() -> services(b).names(call()).contains(second));
         assertThat(versions(b)).containsExactly(second);
         services(b)
                 .folder(second)
@@ -457,7 +449,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         b.release(SECOND);
         b.mirror.openTarget(GROUP, b.volume, THIRD, true, call());
         a.promote(THIRD);
-        Awaitility.await().until(() -> services(a).names(call()).contains(third));
+        until(() -> services(a).names(call()).contains(third));
         assertThat(versions(a)).containsExactly(third);
         assertThat(a.pool.others()).as("split-brain copies").isEmpty();
         assertThat(b.pool.others()).isEmpty();
@@ -477,9 +469,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         String version = autoSnap(a, "nightly", AutoService.Kind.SNAP, 1);
         a.write("long", 12);
         connect(a, b, FIRST);
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> versions(b).contains(version));
+        until(() -> versions(b).contains(version));
         a.limit = 0;
         a.restartAgent();
         a.await(Role.PRIMARY, Sync.SOLO);
@@ -523,9 +513,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         b.pool.fill(6);
         a.write("large", 12);
         a.await(Role.PRIMARY, Sync.SOLO);
-        Awaitility.await("its reason")
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> NO_ROOM.matcher(b.state().detail()).find());
+        until("its reason", () -> NO_ROOM.matcher(b.state().detail()).find());
         assertThat(b.pool.snapshots())
                 .as("the room of what was cut off is free again")
                 .noneMatch(name -> name.endsWith(".unfinished"));
@@ -628,7 +616,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         Facts before = a.mounts.inspect(mounted, call());
         a.mounts.apply(mounted, call());
         a.mounts.apply(mounted, call());
-        assertThat(a.mounts.holds(mounted, a.mounts.inspect(mounted, call()))).isTrue();
+        assertThat(holds(a.mounts, mounted)).isTrue();
         assertThat(a.point().resolve("data")).isDirectory();
         assertThat(a.point().resolve("first")).hasSameBinaryContentAs(a.tank().resolve("first"));
         MountedVolume stale = new MountedVolume(GROUP, a.volume, a.point().toString(), claim(0, "a"));
@@ -737,7 +725,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         if (a.volume.dataset().isPresent()) {
             zfs(a.pool).need(call(), "zfs", "create", a.volume.dataset().get() + "/projects");
         } else {
-            exec.need(call(), "btrfs", "subvolume", "create", a.tank() + "/projects");
+            run("btrfs", "subvolume", "create", a.tank() + "/projects");
             new BtrfsVolume(exec, a.tank()).take("nightly", call());
         }
         assertThat(a.mirror.findings(GROUP, a.volume, call())).singleElement().satisfies(finding -> {

@@ -2,7 +2,6 @@ package sfo.ops.volume.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -14,20 +13,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.Sandbox;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
-import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
-import sfo.ops.exec.Tools;
 import sfo.ops.volume.ZfsDaemon;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.Zfs;
@@ -41,19 +34,11 @@ import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
 /** Tests the ZFS-specific behaviour of a replicated dataset, on a real zfs-fuse. */
-@Timeout(120)
-@ResourceLock("mounts")
 @HostTest
 @LongTest
-class ZfsDatasetTest {
+class ZfsDatasetTest extends Sandbox {
     private static final String HOME = "tank/home";
     private static final String KEPT = HOME + ".kept-1-a";
-
-    private final Exec exec = new Exec();
-
-    @TempDir
-    @SuppressWarnings("NullAway.Init")
-    Path folder;
 
     private ZfsDaemon daemon;
     private Zfs zfs;
@@ -61,44 +46,27 @@ class ZfsDatasetTest {
 
     @BeforeEach
     void aPool() throws Exception {
-        for (Lack lack : Tools.lacks(ZfsDaemon.NEEDS, true)) {
-            assumeTrue(false, "skipped: this host lacks " + lack.what() + " (" + lack.mend() + ")");
-        }
         start();
-        try (RandomAccessFile file = new RandomAccessFile(disk().toFile(), "rw")) {
-            file.setLength(128 << 20);
-        }
-        zfs("zpool", "create", "-m", folder.resolve("tank").toString(), "tank", disk().toString());
-    }
-
-    @AfterEach
-    void end() throws Exception {
-        if (daemon != null) {
-            daemon.kill();
-            ZfsDaemon.unshare(exec, folder);
-        }
+        sparseFile(disk(), 128 << 20);
+        zfs("zpool", "create", "-m", dir.resolve("tank").toString(), "tank", disk().toString());
     }
 
     private void start() throws Exception {
-        daemon = new ZfsDaemon(exec, "a", folder);
-        zfs = new Zfs(exec, daemon.within());
+        daemon = ZfsDaemon.start(this, "a");
+        zfs = new Zfs(EXEC, daemon.within());
         home = dataset(HOME);
     }
 
     private ZfsDataset dataset(String name) {
-        return new ZfsDataset(exec, zfs, "g1/home", name, point());
+        return new ZfsDataset(EXEC, zfs, "g1/home", name, point());
     }
 
     private Path disk() {
-        return folder.resolve("disk");
+        return dir.resolve("disk");
     }
 
     private Path point() {
-        return folder.resolve("mounted");
-    }
-
-    private static Call call() {
-        return Call.within(Duration.ofSeconds(30));
+        return dir.resolve("mounted");
     }
 
     private String zfs(String... words) throws HostException {
@@ -148,11 +116,11 @@ class ZfsDatasetTest {
     void reportsAnOccupiedMountPoint() throws Exception {
         home.prepare(call());
         Files.createDirectory(point());
-        exec.need(call(), "mount", "-t", "tmpfs", "of-somebody", point().toString());
+        run("mount", "-t", "tmpfs", "of-somebody", point());
         assertThatThrownBy(() -> home.open(call()))
                 .hasMessageContaining("of-somebody")
                 .hasMessageContaining("umount");
-        Mounts.unmount(exec, point(), call());
+        Mounts.unmount(EXEC, point(), call());
         home.open(call());
         assertThat(Mounts.at(point()).orElseThrow().source()).isEqualTo(HOME);
     }
@@ -161,7 +129,7 @@ class ZfsDatasetTest {
     void aReadOnlyMountDoesNotHideLocalWrites() throws Exception {
         written();
         Files.writeString(point().resolve("late"), "late");
-        Mounts.unmount(exec, point(), call());
+        Mounts.unmount(EXEC, point(), call());
         zfs.needFree(call(), "zfs", "mount", "-o", "ro", HOME);
         assertThat(home.exists(call())).isTrue();
         assertThatThrownBy(() -> home.receive("00000002-ab", nothing -> {}, call()))
@@ -169,7 +137,7 @@ class ZfsDatasetTest {
         home.open(call());
         assertThat(Files.writeString(point().resolve("later"), "later")).exists();
 
-        Mounts.unmount(exec, point(), call());
+        Mounts.unmount(EXEC, point(), call());
         zfs("zfs", "set", "readonly=on", HOME);
         home.open(call());
         assertThat(point().resolve("late")).hasContent("late");
@@ -202,11 +170,11 @@ class ZfsDatasetTest {
         }
         daemon.kill();
         start();
-        zfs("zpool", "import", "-f", "-d", folder.toString(), "tank");
+        zfs("zpool", "import", "-f", "-d", dir.toString(), "tank");
         home.leave("1-a", call());
         assertThat(home.look(call()).kept()).containsExactly(KEPT);
         zfs("zfs", "mount", KEPT);
-        assertThat(folder.resolve(KEPT).resolve("late")).hasContent("late");
+        assertThat(dir.resolve(KEPT).resolve("late")).hasContent("late");
         home.open(call());
         assertThat(point().resolve("first")).exists();
         assertThat(point().resolve("late")).doesNotExist();
@@ -220,7 +188,7 @@ class ZfsDatasetTest {
         zfs("zfs", "set", "reservation=70M", HOME);
         zfs("zfs", "snapshot", HOME + "@nightly");
         if (commands > 0) {
-            Mounts.unmount(exec, point(), call());
+            Mounts.unmount(EXEC, point(), call());
             zfs.needFree(call(), "zfs", "rename", HOME, KEPT);
         }
         if (commands > 1) {
@@ -253,7 +221,7 @@ class ZfsDatasetTest {
         assertThat(zfs.isThere(HOME, call())).isFalse();
         for (String claim : List.of("1-a", "2-a")) {
             zfs("zfs", "mount", HOME + ".kept-" + claim);
-            assertThat(folder.resolve(HOME + ".kept-" + claim).resolve(claim)).hasContent(claim);
+            assertThat(dir.resolve(HOME + ".kept-" + claim).resolve(claim)).hasContent(claim);
         }
     }
 
@@ -294,7 +262,7 @@ class ZfsDatasetTest {
 
     /** A primary in the same pool as the replica. */
     private ZfsDataset primary() throws Exception {
-        ZfsDataset primary = new ZfsDataset(exec, zfs, "g1/other", "tank/other", folder.resolve("other"));
+        ZfsDataset primary = new ZfsDataset(EXEC, zfs, "g1/other", "tank/other", dir.resolve("other"));
         primary.prepare(call());
         primary.open(call());
         home.prepare(call());
@@ -308,7 +276,7 @@ class ZfsDatasetTest {
         zfs("zfs", "snapshot", HOME + "@before");
         byte[] much = new byte[2 << 20];
         new Random(1).nextBytes(much);
-        Files.write(folder.resolve("other/much"), much);
+        Files.write(dir.resolve("other/much"), much);
         Optional<String> common = primary.last(call());
         String name = primary.take(List.of(), call());
         assertThatThrownBy(() -> home.receive(
@@ -330,8 +298,8 @@ class ZfsDatasetTest {
         zfs("zfs", "set", "readonly=off", HOME);
         zfs("zfs", "mount", HOME);
         Files.writeString(point().resolve("own"), "of somebody");
-        Mounts.unmount(exec, point(), call());
-        Files.writeString(folder.resolve("other/more"), "more");
+        Mounts.unmount(EXEC, point(), call());
+        Files.writeString(dir.resolve("other/more"), "more");
         Optional<String> common = primary.last(call());
         String back = "zfs rollback -r " + HOME + "@sfo-" + common.orElseThrow();
         assertThatThrownBy(() -> receive(primary, common))
@@ -357,7 +325,7 @@ class ZfsDatasetTest {
                 Volume.LinkLoss.SOLO,
                 10800,
                 Map.of("b", Volume.DATASET + HOME));
-        SnapshotReplica side = new SnapshotReplica(new RecordFile("g1", "home", folder.resolve("records")));
+        SnapshotReplica side = new SnapshotReplica(new RecordFile("g1", "home", dir.resolve("records")));
         side.file.save(MirrorRecord.fresh("g1", volume).as(Role.SECONDARY, Sync.LOST, Instant.now()));
         daemon.pause(true);
         MirrorState slow = side.state(home, Duration.ZERO, Call.within(Duration.ofMillis(300)));

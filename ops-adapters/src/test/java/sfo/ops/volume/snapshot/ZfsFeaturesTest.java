@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.Samples;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.fs.Zfs;
@@ -83,14 +84,7 @@ class ZfsFeaturesTest {
                 "zpool get",
                 "compatibility\t" + compatibility
                         + "\nfeature@draid\tenabled\nfeature@blake3\tdisabled\nfeature@vdev_zaps_v2\tactive\n");
-        Volume volume = new Volume(
-                "tank",
-                64L << 20,
-                Volume.FileSystem.ZFS,
-                Volume.Mode.SYNCHRONOUS,
-                Volume.LinkLoss.SOLO,
-                10800,
-                Map.of());
+        Volume volume = Samples.volume("tank", 64L << 20, Volume.FileSystem.ZFS);
         return new SnapshotFindings(zfs, "g1", volume).ofPool(call);
     }
 

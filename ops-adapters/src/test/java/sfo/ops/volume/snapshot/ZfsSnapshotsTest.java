@@ -2,11 +2,9 @@ package sfo.ops.volume.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import static sfo.ops.volume.qemu.MirrorRig.GROUP;
+import static sfo.ops.Samples.GROUP;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,11 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.OnOwnKernel;
-import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
-import sfo.ops.exec.Exec;
-import sfo.ops.exec.Tools;
 import sfo.ops.volume.ZfsDaemon;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.PoolVolume;
@@ -45,9 +39,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
 
     @Override
     void assumePossible() {
-        for (Lack lack : Tools.lacks(ZfsDaemon.NEEDS, true)) {
-            assumeTrue(false, "skipped: this host lacks " + lack.what() + " (" + lack.mend() + ")");
-        }
+        require("zfs-fuse");
     }
 
     @Override
@@ -79,20 +71,20 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
     }
 
     private Zfs hostZfs() throws Exception {
-        return new Zfs(exec, OPEN_ZFS ? List.of() : begun(exec).within());
+        return new Zfs(exec, OPEN_ZFS ? List.of() : begun().within());
     }
 
     private static Path disks() throws IOException {
         return Files.createDirectories(home.resolve("disks"));
     }
 
-    private static ZfsDaemon begun(Exec exec) throws Exception {
+    private static ZfsDaemon begun() throws Exception {
         ZfsDaemon begun = daemon;
         if (begun == null) {
-            begun = new ZfsDaemon(exec, "ab", home);
+            begun = new ZfsDaemon("ab", home);
             daemon = begun;
             // ZFS flushes with each command, which a busy disk may take seconds for
-            exec.need(Call.within(Duration.ofSeconds(30)), "mount", "-t", "tmpfs", "disks", disks().toString());
+            run("mount", "-t", "tmpfs", "disks", disks());
         }
         return begun;
     }
@@ -102,9 +94,8 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
         if (daemon != null) {
             daemon.kill();
             daemon = null;
-            Exec exec = new Exec();
-            Mounts.unmount(exec, disks(), Call.within(Duration.ofSeconds(30)));
-            ZfsDaemon.unshare(exec, home);
+            Mounts.unmount(EXEC, disks(), call());
+            run("umount", "--lazy", home);
         }
     }
 
@@ -124,7 +115,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
         a.restartAgent();
         a.write("long", 30);
         connect(a, b, FIRST);
-        Awaitility.await("some of it is there").atMost(Duration.ofSeconds(30)).until(b.pool::hasSome);
+        until("some of it is there", b.pool::hasSome);
         a.limit = 0;
         a.restartAgent();
         b.restartAgent();
@@ -185,9 +176,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
         b.serve(SECOND);
         b.mirror.mirrored().apply(new MirroredVolume(GROUP, b.volume, SECOND, back), call());
         b.write("third", 1);
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> a.pool.has("third", b.tank().resolve("third")));
+        until(() -> a.pool.has("third", b.tank().resolve("third")));
         assertThat(new PoolVolume(exec, zfs(b.pool), b.volume.dataset().orElseThrow(), b.tank()).names(call()))
                 .allMatch(name -> name.startsWith("sfo-"));
     }
@@ -197,13 +186,11 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
         Mounts.unmount(exec, a.tank(), call());
         assertThat(a.tank()).isEmptyDirectory();
         PrimaryVolume primary = a.primary(FIRST);
-        assertThat(a.mirror.primary().holds(primary, a.mirror.primary().inspect(primary, call())))
-                .isFalse();
+        assertThat(holds(a.mirror.primary(), primary)).isFalse();
         MountedVolume mounted = new MountedVolume(GROUP, a.volume, a.point().toString(), FIRST);
         assertThatThrownBy(() -> a.mounts.apply(mounted, call())).hasMessageContaining("is a plain directory");
         a.promote(FIRST);
-        assertThat(a.mirror.primary().holds(primary, a.mirror.primary().inspect(primary, call())))
-                .isTrue();
+        assertThat(holds(a.mirror.primary(), primary)).isTrue();
         a.mounts.apply(mounted, call());
         assertThat(a.point().resolve("first")).exists();
     }
@@ -231,9 +218,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
             tank = pool + "/tank";
             root = folder.resolve(appliance).resolve("pool");
             Path disk = disks().resolve(pool);
-            try (RandomAccessFile file = new RandomAccessFile(disk.toFile(), "rw")) {
-                file.setLength(256 << 20);
-            }
+            sparseFile(disk, 256 << 20);
             zfs.need(call(), "zpool", "create", "-m", root.toString(), pool, disk.toString());
         }
 

@@ -1,19 +1,19 @@
 package sfo.ops.embedded;
 
-import static org.awaitility.Awaitility.await;
+import static sfo.ops.Sandbox.adapterFor;
+import static sfo.ops.Sandbox.call;
+import static sfo.ops.Sandbox.until;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import sfo.ops.api.Adapter;
-import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Claim;
@@ -32,7 +32,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 /** Two embedded appliances with a volume, a share and a client. Tests call the adapters directly, without an agent. */
-final class Pair implements AutoCloseable {
+final class EmbeddedPair implements AutoCloseable {
     static final String GROUP = "web";
     static final String ADDRESS = "10.77.0.100";
     static final String MAC = "02:77:00:00:01:00";
@@ -47,7 +47,7 @@ final class Pair implements AutoCloseable {
     EmbeddedHost a;
     EmbeddedHost b;
 
-    Pair(Path root) throws Exception {
+    EmbeddedPair(Path root) throws Exception {
         this.root = root;
         this.world = World.at(root);
         this.a = open("a");
@@ -64,10 +64,6 @@ final class Pair implements AutoCloseable {
     @Override
     public void close() {
         opened.forEach(EmbeddedHost::close);
-    }
-
-    static Call call() {
-        return Call.within(Duration.ofSeconds(10));
     }
 
     static Volume volume(Volume.LinkLoss policy) {
@@ -120,12 +116,8 @@ final class Pair implements AutoCloseable {
                 new Resource.OpenInterface(GROUP, definition(), name, List.of()));
     }
 
-    @SuppressWarnings("unchecked")
     static <R extends Resource> Adapter<R> adapter(EmbeddedHost host, R resource) {
-        return (Adapter<R>) host.adapters().stream()
-                .filter(a -> a.kind().isInstance(resource))
-                .findFirst()
-                .orElseThrow();
+        return adapterFor(resource, host.adapters());
     }
 
     static void apply(EmbeddedHost host, Resource resource) throws HostException {
@@ -161,7 +153,7 @@ final class Pair implements AutoCloseable {
     void mirror(EmbeddedHost from, EmbeddedHost to, Claim claim) throws HostException {
         Target target = to.mirror().openTarget(GROUP, volume(), claim, false, call());
         connect(from, to, claim, target);
-        await().atMost(Duration.ofSeconds(10)).until(() -> sync(from) == Sync.REPLICATING);
+        until(() -> sync(from) == Sync.REPLICATING);
         to.mirror().targetSynced(GROUP, volume(), claim, state(from).link(), call());
     }
 

@@ -1,0 +1,67 @@
+package sfo.ops;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import sfo.protocol.control.Import;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.Volume;
+import sfo.protocol.model.Volume.FileSystem;
+import sfo.protocol.model.Volume.LinkLoss;
+import sfo.protocol.model.Volume.Mode;
+
+/** Definitions with the values that most tests do not care about. */
+public final class Samples {
+    public static final String GROUP = "g1";
+    public static final int MIRROR_PORT = 10809;
+
+    private Samples() {}
+
+    public static Claim claim(long generation, String appliance) {
+        byte[] name = (generation + appliance).getBytes(StandardCharsets.UTF_8);
+        return new Claim(generation, appliance, UUID.nameUUIDFromBytes(name).toString());
+    }
+
+    public static Volume volume(String name, long bytes, FileSystem type) {
+        return volume(name, bytes, type, Map.of());
+    }
+
+    /** A synchronous mirror that continues alone if its link breaks. */
+    public static Volume volume(String name, long bytes, FileSystem type, Map<String, String> backing) {
+        return new Volume(name, bytes, type, Mode.SYNCHRONOUS, LinkLoss.SOLO, MIRROR_PORT, backing);
+    }
+
+    /** A writable NFS export of volume tank, for all clients. */
+    public static Share export(String name, int id, String path, Map<String, String> options) {
+        return new Share(name, Share.Protocol.NFS, "tank", path, false, false, List.of(), id, options);
+    }
+
+    /** A writable SMB share of volume tank, for all clients. */
+    public static Share guestShare(String name, int id, String path, Map<String, String> options) {
+        return new Share(name, Share.Protocol.SMB, "tank", path, false, true, List.of(), id, options);
+    }
+
+    public static Share nfs(String name, int id, String path) {
+        return export(name, id, path, Map.of("Squash", "No_Root_Squash"));
+    }
+
+    public static Share smb(String name, int id, String path) {
+        return guestShare(name, id, path, Map.of());
+    }
+
+    /** A share that an importer has found, at this path of volume tank. */
+    public static Share imported(Import.Found found, String name, int id, String path) {
+        return new Share(
+                name,
+                found.protocol(),
+                "tank",
+                path,
+                found.readOnly(),
+                found.guest(),
+                found.clients(),
+                id,
+                found.options());
+    }
+}
