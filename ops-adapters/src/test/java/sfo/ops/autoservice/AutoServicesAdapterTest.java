@@ -60,7 +60,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     }
 
     @Test
-    void nobodyRunsUnlessTheStepStandsAndWithThatVeryDefinition() throws Exception {
+    void runsOnlyTheAppliedDefinition() throws Exception {
         VolumeServices host = services();
         assertThatThrownBy(() -> host.keep(GROUP, SCRUB, HISTORY, call())).isInstanceOf(TakenAway.class);
         assertThatThrownBy(() -> host.scrub(GROUP, SCRUB, call())).isInstanceOf(TakenAway.class);
@@ -73,7 +73,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     }
 
     @Test
-    void itsHistoryIsReadAgainByWhoeverMayRunIt() throws Exception {
+    void theSurvivorReadsTheHistory() throws Exception {
         VolumeServices host = services();
         Services.let(host.adapter(), SCRUB);
         assertThat(host.history(GROUP, SCRUB, call())).isEqualTo(ServiceHistory.NONE);
@@ -84,7 +84,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     }
 
     @Test
-    void whatRunsIsEndedWhenTheGroupIsTakenAway() throws Exception {
+    void revertEndsARunningJob() throws Exception {
         VolumeServices host = services();
         CompletableFuture<String> run = begin(host);
         Services.takeAway(host.adapter());
@@ -93,7 +93,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     }
 
     @Test
-    void andWhatAnEarlierAgentLeft() throws Exception {
+    void endsTheJobsOfAnEarlierAgent() throws Exception {
         CompletableFuture<String> run = begin(services());
         VolumeServices restarted = services();
         restarted.endLeft(GROUP, SCRUB, call());
@@ -106,7 +106,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
 
     /** An agent that was killed in the midst of it had shut the gate. */
     @Test
-    void aRevertThatWasCutOffEndsItAllTheSame() throws Exception {
+    void aRepeatedRevertEndsARunningJob() throws Exception {
         CompletableFuture<String> run = begin(services());
         Files.delete(dir.resolve("run/" + GROUP + ".json"));
         services().adapter().revert(letting(SCRUB), Facts.NOTHING, call());

@@ -84,7 +84,7 @@ class CopyingTest extends Sandbox {
     }
 
     @Test
-    void ofOneFolderAlone() throws Exception {
+    void syncsOneDirectory() throws Exception {
         file("data/a", "one", then);
         file("other/b", "two", then);
         host.sync(GROUP, let(Kind.SYNC, "data", false, Selection.NONE), call());
@@ -92,7 +92,7 @@ class CopyingTest extends Sandbox {
     }
 
     @Test
-    void whatFitsMovesAndAllElseStays() throws Exception {
+    void movesOnlyMatchingFiles() throws Exception {
         file("data/deep/old", "old", then);
         file("data/young", "young", Instant.now());
         file("data/large", "x".repeat(5000), then);
@@ -127,7 +127,7 @@ class CopyingTest extends Sandbox {
     }
 
     @Test
-    void whatIsWrittenToMeanwhileStays() throws Exception {
+    void keepsFilesThatChangedMeanwhile() throws Exception {
         file("a", "one", then);
         file("b", "two", then);
         file("c", "sic", then);
@@ -157,7 +157,7 @@ class CopyingTest extends Sandbox {
     }
 
     @Test
-    void soManyAtOnce() throws Exception {
+    void limitsTheNumberOfCandidates() throws Exception {
         for (int i = 0; i < 10; i++) {
             file("f" + i, "x", then);
         }

@@ -62,7 +62,7 @@ class ExecTest {
     }
 
     @Test
-    void oneThatHangsIsEndedInTimeAndSoAreItsChildren() throws Exception {
+    void killsAHungCommandAndItsChildren() throws Exception {
         assertThatThrownBy(() -> shell(briefly(), FORKS + "exec sleep 600"))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("timed out while running sh -c");
@@ -70,7 +70,7 @@ class ExecTest {
     }
 
     @Test
-    void oneThatEndsWhileAChildKeepsItsOutputOpenIsNotAwaitedAndTheChildIsEnded() throws Exception {
+    void killsAChildThatKeepsTheOutputOpen() throws Exception {
         String awaitsChild = "while ! [ -e \"$0\" ]; do sleep 0.01; done";
         assertThatThrownBy(() -> shell(call(), FORKS + awaitsChild))
                 .isInstanceOf(HostException.class)
@@ -79,7 +79,7 @@ class ExecTest {
     }
 
     @Test
-    void whatItStartedForGoodStaysWhenItEndsWell() throws Exception {
+    void keepsTheDaemonOfASuccessfulCommand() throws Exception {
         String daemon = FORKS.replace("& ", ">/dev/null 2>&1 & ");
         assertThat(shell(call(), daemon).ok()).isTrue();
         ProcessHandle child = child();
@@ -88,7 +88,7 @@ class ExecTest {
     }
 
     @Test
-    void oneThatPrintsAGigabyteIsEndedLongBefore() throws Exception {
+    void killsACommandThatFloodsItsOutput() throws Exception {
         Files.writeString(folder.resolve("child"), "0");
         for (String stream : List.of("1", "2")) {
             assertThatThrownBy(() -> shell(call(50), "head -c 1G /dev/zero >&" + stream + "; sleep 600"))
@@ -105,14 +105,14 @@ class ExecTest {
     }
 
     @Test
-    void whatOneWritesTheOtherReadsHoweverMuchItIs() throws Exception {
+    void aPipeCarriesAnyAmount() throws Exception {
         Exec.Output output = exec.pipe(
                 call(), List.of("head", "--bytes=20M", "/dev/zero"), List.of("sh", "-c", "wc -c; echo said >&2"));
         assertThat(output).isEqualTo(new Exec.Output(0, (20 << 20) + "\n", "said\n"));
     }
 
     @Test
-    void ofTwoTheOneThatFailsIsToldAndNothingIsLeft() throws Exception {
+    void aPipeReportsTheCommandThatFailed() throws Exception {
         Call call = call();
         Exec.Output first = exec.pipe(call, List.of("sh", "-c", "echo cut off >&2; exit 3"), List.of("cat"));
         assertThat(first).isEqualTo(new Exec.Output(3, "", "cut off\n"));
@@ -130,21 +130,21 @@ class ExecTest {
     }
 
     @Test
-    void oneThatIsMissingIsNamed() {
+    void namesAMissingCommand() {
         assertThatThrownBy(() -> exec.run(briefly(), "no-such-command", "word"))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("cannot start no-such-command");
     }
 
     @Test
-    void oneThatDoesNotReadItsInputEndsAsItLikes() throws HostException {
+    void aCommandMayIgnoreItsInput() throws HostException {
         String much = "x".repeat(1 << 20);
         assertThat(exec.run(call(), List.of("true"), much).exit()).isZero();
     }
 
     /** While it becomes another program it has no environment to be known by. */
     @Test
-    void oneInTheMidstOfItsExecIsFound() throws Exception {
+    void findsAnOrphanDuringItsExec() throws Exception {
         for (int n = 0; n < 200; n++) {
             ProcessBuilder orphan = new ProcessBuilder("sleep", "600");
             orphan.environment().put("SFO_STEP", "web-3/becomes");
@@ -172,7 +172,7 @@ class ExecTest {
     }
 
     @Test
-    void oneThatIsFollowedTellsAsThingsHappenAndEndsWhenItIsTold() throws Exception {
+    void followDeliversLinesUntilTheCommandIsStopped() throws Exception {
         BlockingQueue<String> lines = new LinkedBlockingQueue<>();
         Process told = exec.follow(List.of("sh", "-c", "echo first; echo second; exec sleep 600"), lines::add);
         assertThat(lines.poll(20, TimeUnit.SECONDS)).isEqualTo("first");

@@ -15,7 +15,7 @@ class SecretFileTest {
     @ParameterizedTest
     @ValueSource(strings = {"mkfifo", "truncate -s 4G"})
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void whatWouldBeReadForEverIsRefused(String making, @TempDir Path folder) throws Exception {
+    void refusesAFifoAndAHugeFile(String making, @TempDir Path folder) throws Exception {
         Path file = folder.resolve("secret");
         new Exec().need(call(), "sh", "-c", "umask 077; " + making + " " + file);
         assertThatThrownBy(() -> SecretFile.lines(file))

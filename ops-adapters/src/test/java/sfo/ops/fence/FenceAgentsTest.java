@@ -132,7 +132,7 @@ class FenceAgentsTest {
     }
 
     @Test
-    void whatAnAgentIsToldIsOnItsStandardInputAloneAndSecretsAreInNothingThatItSays() throws Exception {
+    void passesOptionsOnStandardInputAndMasksSecrets() throws Exception {
         FenceAgents agents = script(
                 LONG,
                 "tr '\\0' ' ' </proc/$$/cmdline >" + folder + "/argv",
@@ -156,7 +156,7 @@ class FenceAgentsTest {
                 "exit 0                                | exited with status 0 and no output",
                 "echo 'Unable to connect: hunter=2' >&2; exit 1 | exited with status 1: Unable to connect: ***",
             })
-    void onlyAClearWordCounts(String says, String why) throws Exception {
+    void rejectsAnAmbiguousStatus(String says, String why) throws Exception {
         FenceAgents agents = script(LONG, says);
         assertThatThrownBy(() -> agents.ask("a"))
                 .isInstanceOf(HostException.class)
@@ -184,7 +184,7 @@ class FenceAgentsTest {
     }
 
     @Test
-    void whatSaysThatItSwitchedOffAndIsFoundOnIsOn() throws Exception {
+    void theStatusCheckOverridesAReportedSuccess() throws Exception {
         FenceAgents agents = script(
                 LONG, "case \"$told\" in *action=off*) echo 'Success: Powered OFF' ;; *) echo 'Status: ON' ;; esac");
         assertThat(agents.switchOff("a"))
@@ -192,7 +192,7 @@ class FenceAgentsTest {
     }
 
     @Test
-    void oneThatHangsIsEndedWithAllThatItStartedAndAskedAllTheSame() throws Exception {
+    void killsAHungAgentAndStillChecksTheStatus() throws Exception {
         FenceAgents agents = script(
                 Duration.ofSeconds(3),
                 "case \"$told\" in *action=off*) sleep 4711 & echo $! >" + folder + "/child; wait ;; esac",

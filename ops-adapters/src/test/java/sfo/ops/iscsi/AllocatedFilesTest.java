@@ -31,7 +31,7 @@ class AllocatedFilesTest extends Sandbox {
     }
 
     @Test
-    void aDiskTakesAllOfItsSpaceAndOneThatIsThereStaysAsItIs() throws Exception {
+    void allocatesALunFullyAndKeepsAnExistingOne() throws Exception {
         mount();
         Path file = dir.resolve("tank/luns/vm-1");
         assertThat(files().make("g1", LUN, call())).isTrue();
@@ -46,7 +46,7 @@ class AllocatedFilesTest extends Sandbox {
     }
 
     @Test
-    void whereThereIsNoRoomOrAnotherSizeOrNoVolumeNothingIsLeft() throws Exception {
+    void aRefusedAllocationLeavesNoFile() throws Exception {
         assertThatThrownBy(() -> files().make("g1", LUN, call()))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("nothing is mounted at");

@@ -175,7 +175,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     @Test
-    void whatIsNotServedAsItShouldBeFailsTheQuestionByItsName() throws Exception {
+    void verificationNamesAMissingTargetAndAWrongLun() throws Exception {
         IscsiTarget vm = host.target("vm", 1, 2);
         adapter("a").apply(server(vm), call());
         IscsiTarget ghost = host.target("ghost", 9, 1);
@@ -196,7 +196,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     @Test
-    void onlyThoseComeInWhoMayAndEachIsAskedInsideAllTheSame() throws Exception {
+    void enforcesAccessListsAndStillVerifiesEachTarget() throws Exception {
         IscsiTarget named = host.target("named", 1, 1, List.of(ME), List.of());
         IscsiTarget near = host.target("near", 2, 1, List.of(), List.of("10.98.7.0/24"));
         IscsiTarget far = host.target("far", 3, 1, List.of(), List.of("10.11.12.13"));
@@ -239,7 +239,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     @Test
-    void anInitiatorThatMayNoLongerComeIsPutOut() throws Exception {
+    void disconnectsAnInitiatorThatLostAccess() throws Exception {
         IscsiTarget open = host.target("one", 1, 1);
         adapter.apply(server(open), call());
         host.open();
@@ -301,7 +301,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     @Test
-    void whoeverHasTheFormerSecretIsPutOutAndAFailureGivesItBack() throws Exception {
+    void aNewSecretEndsSessionsAndRevertRestoresTheOldOne() throws Exception {
         IscsiTarget open = host.target("vm", 1, 1);
         adapter.apply(server(open), call());
         host.open();
@@ -353,7 +353,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     @Test
-    void appliedAgainItGoesOnAndNothingOfItIsLeftInTheEnd() throws Exception {
+    void reapplyingKeepsTheProcessesAndRevertRemovesThem() throws Exception {
         apply();
         List<String> first = host.processes();
         assertThat(first).hasSize(1);

@@ -22,7 +22,7 @@ class IscsiTest {
         "2387000000ffffff, message of 16777215 bytes",
         "230400000000, EOFException",
     })
-    void aReplyThatIsNoneIsSaid(String begin, String words) throws IOException {
+    void reportsAMalformedReply(String begin, String words) throws IOException {
         refused(begin + (begin.length() == 16 ? REST : ""), words);
     }
 
@@ -33,7 +33,7 @@ class IscsiTest {
         "0201, the target requires authentication",
         "0302, login status 0x0302"
     })
-    void aRefusalIsSaid(String status, String words) throws IOException {
+    void explainsARefusedLogin(String status, String words) throws IOException {
         refused("2387000000000000" + "00".repeat(28) + status + "00".repeat(10), words);
     }
 
@@ -54,7 +54,7 @@ class IscsiTest {
     }
 
     @Test
-    void oneThatSaysNothingIsLeftWhenTheTimeIsOver() throws IOException {
+    void aSilentServerTimesOut() throws IOException {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             assertThatThrownBy(() -> logIn(server, 50))
                     .isInstanceOf(IOException.class)

@@ -104,7 +104,7 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
     }
 
     @Test
-    void onlyThoseComeInWhoMayAndTargetsChange() throws Exception {
+    void enforcesAndChangesInitiatorLists() throws Exception {
         IscsiTarget named = host.target("named", 1, 1, List.of(ME), List.of());
         IscsiTarget open = host.target("open", 2, 1);
         adapter().apply(server(named, open), call());

@@ -72,7 +72,7 @@ class ServedTargetTest {
     Path dir;
 
     @Test
-    void whatTheServerSaysIsWhatWasWanted() throws Exception {
+    void parsesTheServersTargets() throws Exception {
         Lun lun = new Lun(1, "tank", "luns/vm-1", 16L << 20, "5f0c3b2a19d84e77");
         IscsiTarget vm = new IscsiTarget(
                 "vm",

@@ -63,7 +63,7 @@ class StorageScannerTest {
     }
 
     @Test
-    void resourcesAreFoundUpOrNotAndSayWhetherTheyCouldTravel() throws Exception {
+    void listsResourcesAndWhyTheyCannotFailOver() throws Exception {
         List<StorageView> found = found(RESOURCES + POOLS, call());
         assertThat(found).extracting(StorageView::kind).containsExactly("drbd:", "mirror:", "zpool:");
         assertThat(of("drbd:", found).found())
@@ -99,7 +99,7 @@ class StorageScannerTest {
     }
 
     @Test
-    void oneThatHangsSaysSoAndHidesNoOther() throws Exception {
+    void aHungToolDoesNotHideOtherStorage() throws Exception {
         List<StorageView> found = found("'drbdadm sh-resources') sleep 1000 ;;\n" + POOLS, call(3));
         // which of them says so depends on how long the machine takes to end it
         assertThat(of("drbd:", found).trouble())

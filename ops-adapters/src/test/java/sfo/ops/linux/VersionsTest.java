@@ -32,13 +32,13 @@ class VersionsTest {
         "IscsiServer, tgtd",
         "'auto-sync, auto-tier', rsync"
     })
-    void eachProgramThatIsInstalledSaysItsOwn(String plugin, String program) {
+    void readsTheVersionOfEachProgram(String plugin, String program) {
         assumeTrue(Exec.find(program).isPresent(), program + " is not installed");
         assertThat(version(plugin, "any")).matches("\\d+(\\.\\d+)+");
     }
 
     @Test
-    void whatIsNotThereSaysNone() {
+    void aMissingProgramHasNoVersion() {
         assertThat(version("AnsweringShares", "share")).isEmpty();
         assertThat(version("fence_of_nobody", "fence")).isEmpty();
     }

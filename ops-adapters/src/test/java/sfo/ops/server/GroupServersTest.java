@@ -38,7 +38,7 @@ class GroupServersTest extends Sandbox {
     }
 
     @Test
-    void withoutAGroupHostItSaysWhatIsMissing() {
+    void reportsAMissingNamespace() {
         Server server = servers.server("sv-nowhere", "smb");
         Call call = call();
         assertThatThrownBy(() -> servers.start(server, List.of("true"), List.of(), call))
@@ -53,7 +53,7 @@ class GroupServersTest extends Sandbox {
     }
 
     @Test
-    void tellsWhetherTwoViewsSeeTheSameAtAPlace() {
+    void comparesAPathAcrossMountNamespaces() {
         String host = """
                 27 1 8:1 / / rw - ext4 /dev/sda1 rw
                 30 27 0:24 / /run rw - tmpfs tmpfs rw
@@ -117,7 +117,7 @@ class GroupServersTest extends Sandbox {
         }
 
         @Test
-        void oneThatABusyMachineStartsLateIsWaitedFor() throws Exception {
+        void waitsForAServerThatStartsLate() throws Exception {
             require("socat");
 
             Call call = call();
@@ -135,7 +135,7 @@ class GroupServersTest extends Sandbox {
         }
 
         @Test
-        void theEndOfAServerIsToldButNotThatOfWhatItDoesForAClient() throws Exception {
+        void reportsTheExitOfAServerButNotOfItsChild() throws Exception {
             BlockingQueue<String> told = new LinkedBlockingQueue<>();
             servers.whenEnded(told::add);
             Path forks = Files.writeString(dir.resolve("forks"), "while :; do sleep 1000; done\n");
@@ -157,7 +157,7 @@ class GroupServersTest extends Sandbox {
         }
 
         @Test
-        void whatIgnoresATermIsKilledAndNothingIsLeft() throws Exception {
+        void killsAServerThatIgnoresSigterm() throws Exception {
             Path stubborn = Files.writeString(dir.resolve("stubborn"), "trap '' TERM; while :; do sleep 1; done\n");
             servers.start(server, List.of("/bin/sh", stubborn.toString()), List.of(), call());
             until(() -> servers.processes(server).size() == 2);

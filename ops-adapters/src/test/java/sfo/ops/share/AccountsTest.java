@@ -10,7 +10,7 @@ import sfo.ops.exec.Exec;
 
 class AccountsTest {
     @Test
-    void thoseThatThisHostKnowsHaveTheirNumbers() throws Exception {
+    void resolvesOnlyKnownAccounts() throws Exception {
         Set<String> names = Set.of("user root", "user nobody-of-this-name", "group root", "group -x", "user 0");
         assertThat(new Accounts(new Exec()).numbers(names, call()))
                 .isEqualTo(Map.of("user root", 0L, "group root", 0L));

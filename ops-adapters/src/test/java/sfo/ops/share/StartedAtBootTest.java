@@ -107,7 +107,7 @@ class StartedAtBootTest {
     }
 
     @Test
-    void nothingTravelsThatNobodyNamed() throws Exception {
+    void ignoresUnrelatedEntries() throws Exception {
         assertThat(new StartedAtBoot(root).lines(List.of("/srv/other"), Map.of("g1.other", "/dev/sdb")))
                 .isEmpty();
     }

@@ -112,7 +112,7 @@ class ShareImporterTest {
     }
 
     @Test
-    void whatTheGroupsOwnServersAreToldIsReadBackAsItWas() throws Exception {
+    void importsTheGeneratedConfiguration() throws Exception {
         List<Import.Item> items = ShareImporter.read(resource("/sfo/ops/share/ganesha.conf"), new Exec(), call());
         assertThat(found(items)).extracting(Import.Found::name).containsExactly("/home", "/limited");
     }
@@ -160,7 +160,7 @@ class ShareImporterTest {
 
     /** One that could not be served would keep out all others that are imported with it. */
     @Test
-    void whatIsTakenCanBeServed() throws Exception {
+    void everyImportedShareCanBeServed() throws Exception {
         Map<String, String> mounts = Map.of("tank", "/sfo/tank");
         List<Import.Item> exports = new ArrayList<>(old("exports"));
         exports.addAll(old("ganesha.conf"));
@@ -196,7 +196,7 @@ class ShareImporterTest {
     }
 
     @Test
-    void aFileThatIsMissingOrTooLongIsSaidSo() throws Exception {
+    void reportsAMissingOversizedOrEmptyFile() throws Exception {
         assertThatThrownBy(() -> ShareImporter.read(folder.resolve("no"), new Exec(), call()))
                 .isInstanceOf(Invalid.class)
                 .hasMessageContaining("an existing file");

@@ -119,7 +119,7 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
     }
 
     @Test
-    void whatTheKernelHasNoWordForIsRefusedByItsName() {
+    void refusesAnOptionThatTheKernelLacks() {
         Share share = Samples.export("one", 1, "one", Map.of("MaxRead", "65536"));
         assertThatThrownBy(() -> adapter().apply(server(share), call()))
                 .hasMessageContaining(

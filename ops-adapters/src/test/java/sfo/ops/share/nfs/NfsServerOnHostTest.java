@@ -81,7 +81,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
     }
 
     @Test
-    void anExportThatIsNotServedFailsTheQuestionByItsName() throws Exception {
+    void verificationNamesAMissingExport() throws Exception {
         adapter("a").apply(host.nfsServer(nfs("one", 1, "one")), call());
         List<Share> more = List.of(nfs("one", 1, "one"), nfs("ghost", 9, "one"));
         assertThatThrownBy(() -> host.verify(more))
@@ -272,7 +272,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
     }
 
     @Test
-    void appliedAgainItGoesOnAndNothingOfItIsLeftInTheEnd() throws Exception {
+    void reapplyingKeepsTheProcessesAndRevertRemovesThem() throws Exception {
         apply();
         List<String> first = host.processes();
         apply();

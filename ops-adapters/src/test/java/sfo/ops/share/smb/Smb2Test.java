@@ -20,7 +20,7 @@ class Smb2Test {
         "0000000411223344, reply length of 4 bytes",
         "7fffffff, reply length of 2147483647 bytes",
     })
-    void aReplyThatIsNoneIsSaid(String reply, String words) throws IOException {
+    void reportsAMalformedReply(String reply, String words) throws IOException {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread answer = new Thread(() -> answer(server, HexFormat.of().parseHex(reply)));
             answer.start();
@@ -31,7 +31,7 @@ class Smb2Test {
     }
 
     @Test
-    void oneThatSaysNothingIsLeftWhenTheTimeIsOver() throws IOException {
+    void aSilentServerTimesOut() throws IOException {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             assertThatThrownBy(() -> new Smb2(InetAddress.getLoopbackAddress(), server.getLocalPort(), 50))
                     .isInstanceOf(IOException.class)
@@ -40,7 +40,7 @@ class Smb2Test {
     }
 
     @Test
-    void aStatusIsSaidAsSambaSaysIt() {
+    void usesSambasStatusNames() {
         assertThat(Smb2.words(0xC00000CC)).isEqualTo("NT_STATUS_BAD_NETWORK_NAME");
         assertThat(Smb2.words(0xC0000123)).isEqualTo("SMB status 0xC0000123");
     }

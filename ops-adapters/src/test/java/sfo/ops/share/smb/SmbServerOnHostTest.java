@@ -67,7 +67,7 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
     }
 
     @Test
-    void aShareThatIsNotServedFailsTheQuestionByItsName() throws Exception {
+    void verificationNamesAMissingShare() throws Exception {
         SmbServer server = host.smbServer(smb("one", 1, "one"));
         adapter("a").apply(server, call());
         List<Share> more = List.of(smb("one", 1, "one"), smb("ghost", 9, "one"));
@@ -157,7 +157,7 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
     }
 
     @Test
-    void appliedAgainItGoesOnAndNothingOfItIsLeftInTheEnd() throws Exception {
+    void reapplyingKeepsTheProcessesAndRevertRemovesThem() throws Exception {
         apply();
         // once the child that took the question whether it listens has ended: two looks are the same
         AtomicReference<List<String>> look = new AtomicReference<>(List.of());
@@ -209,7 +209,7 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
 
     @ParameterizedTest
     @ValueSource(ints = {100, 1000})
-    void manySharesCostAFile(int count) throws Exception {
+    void manySharesNeedOneCommand(int count) throws Exception {
         Share[] many = IntStream.rangeClosed(1, count)
                 .mapToObj(i -> smb("share" + i, i, "one"))
                 .toArray(Share[]::new);

@@ -94,7 +94,7 @@ class DrbdStatesTest {
     }
 
     @Test
-    void whatWouldLoseWritesBecomesNoVolume() {
+    void refusesAResourceThatWouldLoseWrites() {
         assertThat(unfit(EQUAL, false, false)).isEmpty();
         assertThat(unfit(PRIMARY, true, false)).isEmpty();
         assertThat(unfit(PRIMARY, false, false))
@@ -166,7 +166,7 @@ class DrbdStatesTest {
     }
 
     @Test
-    void oneThatWasCutOffIsInconsistentAndSaysWhatEndsThat() {
+    void anInterruptedResyncIsInconsistent() {
         MirrorState state = state(Role.SECONDARY, Sync.LOST, CUT_OFF, false);
         assertIs(state, Role.SECONDARY, Sync.INCONSISTENT);
         assertThat(state.detail()).contains("drbdadm connect r0");
@@ -198,7 +198,7 @@ class DrbdStatesTest {
     }
 
     @Test
-    void whatEndedAsPrimaryTellsWhetherItWasAlone() {
+    void aFormerPrimaryReportsWhetherItWasStandalone() {
         assertIs(state(Role.PRIMARY, Sync.REPLICATING, "exists -\n", false), Role.IDLE, Sync.LOST);
         assertIs(state(Role.PRIMARY, Sync.REPLICATING, "exists -\n", true), Role.IDLE, Sync.SOLO);
         assertIs(state(Role.PRIMARY, Sync.REPLICATING, PEER_GONE, true), Role.IDLE, Sync.SOLO);
@@ -217,7 +217,7 @@ class DrbdStatesTest {
     }
 
     @Test
-    void aLostDiskIsSaid() {
+    void reportsALostDisk() {
         String diskless = PRIMARY.replace(" disk:UpToDate", " disk:Diskless");
         assertThat(state(Role.PRIMARY, Sync.REPLICATING, diskless, false).detail())
                 .contains("Diskless", "drbdadm attach r0");

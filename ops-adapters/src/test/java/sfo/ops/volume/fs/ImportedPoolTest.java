@@ -91,7 +91,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
     }
 
     @Test
-    void nothingOfItIsLeft() throws Exception {
+    void revertLeavesNothingBehind() throws Exception {
         Facts before = pools.inspect(resource(), call());
         pools.apply(resource(), call());
         assertThat(Files.isDirectory(point().resolve("data"))).isTrue();
@@ -134,7 +134,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
     }
 
     @Test
-    void whatAForeignHandChangedIsMadeGoodAgain() throws Exception {
+    void repairsExternalChanges() throws Exception {
         Facts before = pools.inspect(resource(), call());
         pools.apply(resource(), call());
         zfs("zfs", "create", POOL + "/home");
@@ -202,7 +202,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
     }
 
     @Test
-    void whoKeepsItBusyIsNamed() throws Exception {
+    void namesTheProcessThatKeepsItBusy() throws Exception {
         Facts before = pools.inspect(resource(), call());
         pools.apply(resource(), call());
         try (OutputStream held = Files.newOutputStream(point().resolve("data/held"))) {
@@ -221,7 +221,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
 
     /** I4: the other side has every acknowledged record when this one loses power, and it takes over. */
     @Test
-    void whatWasAcknowledgedIsThereAfterAPowerCut() throws Exception {
+    void acknowledgedWritesSurviveAPowerCut() throws Exception {
         PoolImport there = pair.b.withZfs();
         pair.b.mirror.create(GROUP, volume, call());
         pools.apply(resource(claim(1, "a")), call());

@@ -61,7 +61,7 @@ class MountedVolumeTest extends CommandsContract<MountedVolume> {
     }
 
     @Test
-    void nothingOfItIsLeft() throws Exception {
+    void revertLeavesNothingBehind() throws Exception {
         Facts before = adapter().inspect(resource(), call());
         adapter().apply(resource(), call());
         Path point = Path.of(resource().mountPoint());
@@ -77,7 +77,7 @@ class MountedVolumeTest extends CommandsContract<MountedVolume> {
     }
 
     @Test
-    void whatAFormerOperationLeftIsMountedNoMoreOnceClientsWereServed() throws Exception {
+    void revertRemovesALeftoverMountOnceClientsWereServed() throws Exception {
         adapter().apply(resource(), call());
         Facts left = adapter().inspect(resource(), call());
         adapter().revert(resource(), left, call());
@@ -101,7 +101,7 @@ class MountedVolumeTest extends CommandsContract<MountedVolume> {
     }
 
     @Test
-    void whoKeepsItBusyIsNamed() throws Exception {
+    void namesTheProcessThatKeepsItBusy() throws Exception {
         Facts before = adapter().inspect(resource(), call());
         adapter().apply(resource(), call());
         try (OutputStream held = Files.newOutputStream(Path.of(resource().mountPoint(), "data/held"))) {
@@ -114,7 +114,7 @@ class MountedVolumeTest extends CommandsContract<MountedVolume> {
     }
 
     @Test
-    void aMountOfSomebodyElseWhoseNameIsNoTextIsInNobodysWay() throws Exception {
+    void toleratesAMountPointThatIsNotUtf8() throws Exception {
         String place = "p=\"$0/$(printf 'caf\\351')\"; ";
         run("sh", "-c", place + "mkdir \"$p\" && mount -t tmpfs none \"$p\"", dir);
         try {
@@ -132,7 +132,7 @@ class MountedVolumeTest extends CommandsContract<MountedVolume> {
     }
 
     @Test
-    void whatADeadFrontLeftIsMountedAnew() throws Exception {
+    void mountsAgainAfterTheFrontEndDied() throws Exception {
         Facts before = adapter().inspect(resource(), call());
         adapter().apply(resource(), call());
         pair.a.kill(volume);

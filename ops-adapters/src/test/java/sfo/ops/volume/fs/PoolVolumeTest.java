@@ -136,7 +136,7 @@ class PoolVolumeTest extends Sandbox {
 
     /** Its process is killed in the midst of it, as by a failover or with its agent. */
     @Test
-    void oneThatIsCutOffLeavesNothingWholeAndTheNextOneGoesOn() throws Exception {
+    void anInterruptedStreamIsDiscardedAndCanBeRepeated() throws Exception {
         volume.take("s1", call());
         volume.send("s1", Optional.empty(), THERE, call());
         writeRandom(dir.resolve("tank/much"), 24);

@@ -60,7 +60,7 @@ class StrangeZfsTest {
     }
 
     @Test
-    void oneThatIsMissingOrDoesNotAnswerIsNamed() throws Exception {
+    void reportsAMissingOrUnusableZfs() throws Exception {
         PoolImport missing =
                 new PoolImport(new Zfs(new Exec(), List.of("/nowhere/nsenter")), (g, v) -> folder.resolve("disk"));
         assertThatThrownBy(() -> missing.apply(resource, call())).hasMessageContaining("cannot start /nowhere/nsenter");
@@ -75,7 +75,7 @@ class StrangeZfsTest {
     }
 
     @Test
-    void oneThatHangsIsEnded() throws Exception {
+    void aHungCommandTimesOut() throws Exception {
         PoolImport hung = answering("'zpool list'*) sleep 1000 ;;\n");
         assertThatThrownBy(() -> hung.apply(resource, Call.within(Duration.ofMillis(300))))
                 .hasMessageContaining("timed out while running")
@@ -86,7 +86,7 @@ class StrangeZfsTest {
     }
 
     @Test
-    void garbageIsShownAndNothingIsDoneUponIt() throws Exception {
+    void reportsGarbageAndChangesNothing() throws Exception {
         for (String garbage : List.of("segfault at 0", "g1.tank\\tnumber\\t/\\tONLINE", "a\\tb")) {
             PoolImport strange = answering("'zpool list'*) printf '" + garbage + "\\n' ;;\n");
             assertThatThrownBy(() -> strange.apply(resource, call())).hasMessageContaining("expected");
@@ -99,7 +99,7 @@ class StrangeZfsTest {
     }
 
     @Test
-    void aForeignHostIdIsForcedOnceAndSaid() throws Exception {
+    void forcesTheImportOnceForAForeignHostId() throws Exception {
         PoolImport foreign = answering(NONE_IMPORTED
                 + "'zpool import -f'*) echo 'cannot import: some other reason' >&2; exit 1 ;;\n"
                 + "'zpool import'*) printf 'cannot import: pool was previously in use from another system.\\n"

@@ -22,7 +22,7 @@ class BackingTest extends Sandbox {
     /** Past a host's cache only whole blocks are written; QEMU refuses to export a file that ends within one so. */
     @ParameterizedTest
     @ValueSource(longs = {20 << 20, 20_000_000})
-    void aDaemonExportsOneOfAnySize(long bytes) throws Exception {
+    void exportsABackingOfAnySize(long bytes) throws Exception {
         require(StorageDaemon.TOOL);
         Call call = call();
         Volume volume = Samples.volume("tank", bytes, Volume.FileSystem.EXT4);

@@ -100,7 +100,7 @@ class GroupConsistencyTest extends Sandbox {
 
     @ParameterizedTest
     @CsvSource({"log, drop", "log, reject with tcp reset", "tables, reject with tcp reset"})
-    void theSurvivorsLogAndTablesAreOfOneInstantWhicheverLinkBrokeFirst(String first, String how) throws Exception {
+    void replicasAreCrashConsistentWhicheverLinkBreaksFirst(String first, String how) throws Exception {
         RecordWriter database = startDatabase();
         int bytes = ThreadLocalRandom.current().nextInt(500_000);
         Volume broken = first.equals("log") ? LOG : TABLES;
@@ -117,7 +117,7 @@ class GroupConsistencyTest extends Sandbox {
 
     /** Negative control, and the limit of it all: nobody is there to end the other link. */
     @Test
-    void withoutAnAgentTheyArePartedAfterAWhileAndTheTimesTell() throws Exception {
+    void withoutAnAgentTheReplicasDivergeAndTheirTimesShowIt() throws Exception {
         RecordWriter database = startDatabase();
         pair.a.mirror.close();
         breakLink(LOG, "reject with tcp reset", 0);
@@ -136,7 +136,7 @@ class GroupConsistencyTest extends Sandbox {
     }
 
     @Test
-    void whatWasLostTogetherIsWrittenOverTogether() throws Exception {
+    void replicasThatWereLostTogetherAreResyncedTogether() throws Exception {
         RecordWriter database = startDatabase();
         breakLink(LOG, "reject with tcp reset", 0);
         pair.a.await(LOG, Sync.SOLO);

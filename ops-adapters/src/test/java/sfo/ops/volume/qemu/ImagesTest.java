@@ -56,7 +56,7 @@ class ImagesTest extends Sandbox {
 
     /** They share the daemon, and both freeze the file system. */
     @Test
-    void oneAfterTheOtherIsTakenWhileTheLinkBreaksAndTheReplicaCatchesUp() throws Exception {
+    void takesImagesDuringALinkLossAndAResync() throws Exception {
         serveOn("ext4");
         RecordWriter client = pair.startWriter();
         FutureTask<Boolean> outage = new FutureTask<>(() -> {
@@ -82,7 +82,7 @@ class ImagesTest extends Sandbox {
 
     /** Which is larger than the volume; its snapshots are among the agent's data. */
     @Test
-    void oneOfADeviceIsAsLargeAsTheVolume() throws Exception {
+    void anImageOfADeviceHasTheVolumesSize() throws Exception {
         serve(loopDevice("disk", 1L << 30));
         snapshots().take("first", call());
 
@@ -95,7 +95,7 @@ class ImagesTest extends Sandbox {
     /** A clone on xfs, a copy on ext4. */
     @ParameterizedTest
     @ValueSource(strings = {"xfs", "ext4"})
-    void oneIsACleanFileSystemOfItsInstantAndTheMirrorGoesOn(String below) throws Exception {
+    void anImageIsACleanPointInTimeCopy(String below) throws Exception {
         serveOn(below);
         RecordWriter client = pair.startWriter();
 
@@ -120,7 +120,7 @@ class ImagesTest extends Sandbox {
     }
 
     @Test
-    void oneWhoseDiskFailsBreaksAndNoWriteOfAClientDoes() throws Exception {
+    void aFailedImageFailsNoClientWrite() throws Exception {
         serveOn("ext4");
         Path file = pair.a.point().resolve("data/file");
         writeRandom(file, 4);
@@ -139,7 +139,7 @@ class ImagesTest extends Sandbox {
     }
 
     @Test
-    void nothingIsLeftOfOneWhoseAgentDiedNorOfOneWithoutRoom() throws Exception {
+    void removesUnfinishedImages() throws Exception {
         serveOn("ext4");
         QemuVolume side = pair.a.side();
         Path begun = Files.createFile(image("nightly-1" + SplitBrainCopy.UNFINISHED));
@@ -161,7 +161,7 @@ class ImagesTest extends Sandbox {
     }
 
     @Test
-    void whatSomebodyElseHasFrozenStaysFrozen() throws Exception {
+    void leavesAnAdministratorsFreezeAlone() throws Exception {
         serveOn("ext4");
         String point = pair.a.point().toString();
         run("fsfreeze", "--freeze", point);

@@ -57,7 +57,7 @@ class LostPoolWriteTest extends Sandbox {
     }
 
     @Test
-    void whatASynchronousMirrorAcknowledgedIsOnThePlatter() throws Exception {
+    void aSynchronousMirrorLosesNoAcknowledgedWrite() throws Exception {
         assertThat(lost(Mode.SYNCHRONOUS)).isEmpty();
     }
 

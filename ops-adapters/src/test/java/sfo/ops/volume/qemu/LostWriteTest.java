@@ -42,7 +42,7 @@ class LostWriteTest extends Sandbox {
     }
 
     @Test
-    void whatASynchronousMirrorAcknowledgedIsOnThePlatter() throws Exception {
+    void aSynchronousMirrorLosesNoAcknowledgedWrite() throws Exception {
         Volume volume = MirrorPair.volume(FileSystem.EXT4).on(backing);
         pair.serve(volume, FIRST);
         assertThat(lost(volume)).isEmpty();

@@ -124,7 +124,7 @@ class MirrorLinkTest extends Sandbox {
     }
 
     @Test
-    void bothSidesHaveTheSameChecksumsUntilADiskChangesBehindTheirBacks() throws Exception {
+    void checksumsRevealAnExternalChange() throws Exception {
         pair.serve(volume, FIRST);
         writeRandom(pair.a.point().resolve("data/file"), 8);
         pair.a.unmount(volume, FIRST);
@@ -153,7 +153,7 @@ class MirrorLinkTest extends Sandbox {
     }
 
     @Test
-    void whatAnAgentThatDiedLeftUncopiedIsNotTakenForEqual() throws Exception {
+    void aResyncInterruptedByAnAgentCrashIsRepeated() throws Exception {
         pair.serve(volume, FIRST);
         pair.b.closeTarget(volume, false);
         pair.a.await(volume, Sync.SOLO);
@@ -230,7 +230,7 @@ class MirrorLinkTest extends Sandbox {
     }
 
     @Test
-    void aReplicaWhoseResyncNeverBeganIsAsFitAsBefore() throws Exception {
+    void aReplicaStaysPromotableIfItsResyncNeverBegan() throws Exception {
         pair.serve(volume, FIRST);
         pair.cut();
         pair.a.await(volume, Sync.SOLO);
@@ -251,7 +251,7 @@ class MirrorLinkTest extends Sandbox {
     }
 
     @Test
-    void aPrimaryWhoseDaemonsEndedWhileItReplicatedHasNothingOfItsOwn() throws Exception {
+    void aPrimaryKilledWhileReplicatingHasNotDiverged() throws Exception {
         pair.serve(volume, FIRST);
         pair.a.act(() -> pair.a.mirror.serves(GROUP, volume, call()));
         pair.a.kill(volume);
@@ -261,7 +261,7 @@ class MirrorLinkTest extends Sandbox {
     }
 
     @Test
-    void aReplicaThatOnlyWaitsForItsPrimaryIsAsFitAsBefore() throws Exception {
+    void aReplicaStaysPromotableWhileItWaitsForItsPrimary() throws Exception {
         pair.serve(volume, FIRST);
         writeRandom(pair.a.point().resolve("data/before"), 20);
         pair.b.closeTarget(volume, false);
@@ -486,7 +486,7 @@ class MirrorLinkTest extends Sandbox {
     }
 
     @Test
-    void aComparisonThatIsCutOffBeginsAnewAndWhoTellsNothingIsSentEverything() throws Exception {
+    void anInterruptedComparisonRestartsAndFallsBackToAFullCopy() throws Exception {
         aFails();
         Target target = pair.a.openTarget(volume, SECOND, false);
         CountDownLatch asked = new CountDownLatch(1);
@@ -526,7 +526,7 @@ class MirrorLinkTest extends Sandbox {
     }
 
     @Test
-    void whatASideWroteAloneIsKeptBeforeItIsOverwritten() throws Exception {
+    void savesASplitBrainCopyBeforeAResync() throws Exception {
         partWays();
         Path alone = Files.copy(pair.image("a"), dir.resolve("alone"));
 
@@ -544,7 +544,7 @@ class MirrorLinkTest extends Sandbox {
     }
 
     @Test
-    void aSideThatHasNoRoomToKeepWhatItWroteAloneIsNotOverwritten() throws Exception {
+    void refusesAResyncWithoutRoomForTheSplitBrainCopy() throws Exception {
         volume = volume.withBytes(MirrorPair.LARGE).on(Map.of("a", loopDevice("platter", MirrorPair.LARGE)));
         Path images = Files.createDirectories(pair.image("a").getParent());
         run("mount", "-t", "tmpfs", "-o", "size=200m", "tmpfs", images);

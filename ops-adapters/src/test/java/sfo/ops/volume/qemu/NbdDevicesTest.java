@@ -79,7 +79,7 @@ class NbdDevicesTest {
 
     /** Such as nbd-client's, which names nothing behind it. */
     @Test
-    void aDeviceThatSomebodyElseMadeIsNoneOfOurs() throws Exception {
+    void ignoresForeignDevices() throws Exception {
         sockets();
         assertThat(devices.isDead("/dev/nbd12")).isTrue();
         for (String backend : List.of("\n", OURS + "\n", "pool/image\n")) {
@@ -92,7 +92,7 @@ class NbdDevicesTest {
     }
 
     @Test
-    void aSocketWhoseNameIsNoTextIsInNobodysWay() throws Exception {
+    void toleratesASocketNameThatIsNotUtf8() throws Exception {
         sockets("03 19822 " + OURS);
         byte[] strange = "0: 00000002 00000000 00010000 0001 03 1 @rv\u00ff\n".getBytes(StandardCharsets.ISO_8859_1);
         Files.write(folder.resolve("unix"), strange, StandardOpenOption.APPEND);
@@ -100,7 +100,7 @@ class NbdDevicesTest {
     }
 
     @Test
-    void theKernelAnswersForItsModulesAlone() throws Exception {
+    void resolvesOnlyExistingNetlinkFamilies() throws Exception {
         assertThat(GenericNetlink.family("nlctrl")).hasValue(16);
         assertThat(GenericNetlink.family("no-such")).isEmpty();
         assertThatThrownBy(() -> GenericNetlink.command(16, 99, new GenericNetlink.Attributes(), 1))
@@ -108,7 +108,7 @@ class NbdDevicesTest {
     }
 
     @Test
-    void whatACommandIsToldEndsAtMultiplesOfFour() {
+    void padsNetlinkAttributesToFourBytes() {
         byte[] told = new GenericNetlink.Attributes()
                 .text(10, "ab")
                 .nested(7, new GenericNetlink.Attributes().number(1, 5))

@@ -92,7 +92,7 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void whatAFormerOperationLeftIsPrimaryNoMoreOnceClientsWereServed() throws Exception {
+    void revertDemotesALeftoverPrimaryOnceClientsWereServed() throws Exception {
         pair.b.promote(volume, claim(2, "b"));
         Facts left = adapter().inspect(resource(), call());
         adapter().revert(resource(), left, call());
@@ -103,7 +103,7 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void whatWasDestroyedLeavesNothing() throws Exception {
+    void destroyLeavesNoFile() throws Exception {
         pair.b.promote(volume, claim(2, "b"));
         assertThatThrownBy(() -> pair.b.mirror.destroy(GROUP, volume, call()))
                 .hasMessageContaining("is primary on this appliance");

@@ -35,7 +35,7 @@ class StorageNetworkTest extends Sandbox {
     private final Volume volume = MirrorPair.volume(FileSystem.EXT4);
 
     @Test
-    void onlyWhoHasKeysOfTheSameAuthorityReachesAReplica() throws Exception {
+    void aReplicaAcceptsOnlyCertificatesOfItsAuthority() throws Exception {
         pair.serve(volume, FIRST);
         writeRandom(pair.a.point().resolve("data/file"), 8);
         Settings.Tls strange = new CertificateAuthority(dir.resolve("strange")).keys("a");
@@ -78,7 +78,7 @@ class StorageNetworkTest extends Sandbox {
     }
 
     @Test
-    void whatKeepsTheSidesFromTrustingOneAnotherIsSaid() throws Exception {
+    void reportsExpiredCertificatesAndAPeerWithoutTls() throws Exception {
         pair.b.mirror.create(GROUP, volume, call());
         pair.a.mirror.create(GROUP, volume, call());
         pair.a.promote(volume, FIRST);

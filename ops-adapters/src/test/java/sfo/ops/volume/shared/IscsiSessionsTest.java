@@ -103,7 +103,7 @@ class IscsiSessionsTest {
     }
 
     @Test
-    void whatItSaysIsTold() throws Exception {
+    void reportsErrorsAndTimeouts() throws Exception {
         IscsiSessions refused = answering("echo 'initiator reported error (24 - iSCSI login failed)' >&2; exit 24");
         assertThatThrownBy(() -> refused.begin(first, call()))
                 .hasMessageContaining("exited with 24: initiator reported error");

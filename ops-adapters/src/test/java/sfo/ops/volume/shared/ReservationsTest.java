@@ -163,7 +163,7 @@ class ReservationsTest {
 
     /** What that has in memory is older than what was on the disk meanwhile. */
     @Test
-    void whoGivesItBackLetsNobodyInFromWhomItWasTaken() throws Exception {
+    void aReleasedDiskStillFencesThePreemptedHost() throws Exception {
         SharedDisk a = host("a");
         SharedDisk b = host("b");
         PrimaryVolume first = under(claim(1, "a"));
@@ -285,7 +285,7 @@ class ReservationsTest {
 
     /** What its agent reserved before it died is given back by the next one, which finds no record of it. */
     @Test
-    void whatWasReservedAndNotRecordedIsGivenBack() throws Exception {
+    void releasesAnUnrecordedReservation() throws Exception {
         SharedDisk b = host("b");
         answering("b", DISK).take(device, key(claim(2, "b")), List.of(), call());
         assertThat(reserved()).isEqualTo("b");
@@ -294,7 +294,7 @@ class ReservationsTest {
     }
 
     @Test
-    void whatSomebodyElseReservedIsLeftToHim() throws Exception {
+    void leavesAForeignReservationAlone() throws Exception {
         SharedDisk b = host("b");
         Files.writeString(folder.resolve("disk/key-x"), "0x123abc");
         Files.writeString(folder.resolve("disk/holder"), "x");
@@ -347,7 +347,7 @@ class ReservationsTest {
     }
 
     @Test
-    void disksThatKeepNobodyOut() throws Exception {
+    void reportsDisksThatCannotFence() throws Exception {
         for (int code : List.of(5, 9, 72, 75)) {
             assertThat(answering("a", "exit " + code).lacking(device, call()))
                     .contains("the disk does not support persistent reservations (SCSI-3)");
@@ -364,7 +364,7 @@ class ReservationsTest {
 
     @Test
     @HostTest
-    void whatIsNoScsiDiskKeepsNobodyOut() throws Exception {
+    void aPlainFileCannotFence() throws Exception {
         assumeTrue(Reservations.lacks().isEmpty(), "skipped: no sg_persist");
         assertThat(new Reservations(new Exec()).lacking(device, call()))
                 .contains("the disk does not support persistent reservations (SCSI-3)");

@@ -108,7 +108,7 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void eachKnowsWhoServesItAndNobodyIsEverBehind() throws Exception {
+    void bothAppliancesTrackTheirRolesWithoutAResync() throws Exception {
         PrimaryVolume mine = new PrimaryVolume(GROUP, volume, "a", claim(1, "a"));
         Facts before = a.inspect(mine, call());
         a.apply(mine, call());
@@ -132,7 +132,7 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
-    void whatIsOnItIsKeptAndSeenByTheOther() throws Exception {
+    void formatKeepsAnExistingFileSystem() throws Exception {
         run("wipefs", "--all", device);
         a.format(GROUP, volume, call());
         Adapter<MountedVolume> mounts = new FileSystemMount(exec, (group, on) -> SharedDisk.device(on));

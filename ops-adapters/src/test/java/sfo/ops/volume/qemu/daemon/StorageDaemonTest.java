@@ -36,7 +36,7 @@ class StorageDaemonTest extends Sandbox {
 
     /** It is frozen in the moment in which it would be asked first; should that come too late, it goes on. */
     @Test
-    void oneThatDoesNotAnswerAtFirstIsStartedAgain() throws Exception {
+    void restartsADaemonThatDoesNotAnswerAtFirst() throws Exception {
         List<String> said = new CopyOnWriteArrayList<>();
         Call call = new Call("", System.nanoTime() + TimeUnit.SECONDS.toNanos(40), said::add);
         CompletableFuture<Long> frozen = CompletableFuture.supplyAsync(() -> {
@@ -59,7 +59,7 @@ class StorageDaemonTest extends Sandbox {
 
     /** As a snapshot and the watch do, of an agent that has just started. */
     @Test
-    void severalThatAskAtOnceAreAllAnswered() throws Exception {
+    void answersConcurrentRequests() throws Exception {
         Call call = call();
         ExecutorService threads = Executors.newCachedThreadPool();
         atEnd(threads::shutdown);
@@ -75,7 +75,7 @@ class StorageDaemonTest extends Sandbox {
 
     /** As the kernel shows it: PF_MEMALLOC_NOIO. */
     @Test
-    void theKernelKnowsThatItIsPartOfADisk() throws Exception {
+    void marksTheDaemonAsAnIoFlusher() throws Exception {
         KernelSupport.assume(Native.startsDisks(true), "CAP_SYS_RESOURCE to this process");
         Native.startsDisks(false);
 
