@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.fs.MountedVolumes;
+import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;
@@ -53,7 +54,7 @@ class BtrfsServicesTest extends Sandbox {
         host.removeSnapshot(GROUP, snap, "snap-1", call());
         assertThat(host.snapshots(GROUP, snap, call())).containsExactly("snap-2");
         Services.takeAway(host.adapter());
-        run("umount", mount);
+        Mounts.unmount(EXEC, mount, call());
         assertThatThrownBy(
                         () -> new MountedVolumes(EXEC, (g, v) -> mount, (g, v) -> Optional.empty()).root(GROUP, "tank"))
                 .hasMessageContaining("is not mounted");
@@ -106,7 +107,7 @@ class BtrfsServicesTest extends Sandbox {
 
         AutoService inside = startSync("btrfs://" + mount, false);
         assertThatThrownBy(() -> host.check(GROUP, inside, call())).hasMessageContaining("outside the volume");
-        run("umount", there);
+        Mounts.unmount(EXEC, there, call());
         AutoService gone = startSync("btrfs://" + there, false);
         assertThatThrownBy(() -> host.check(GROUP, gone, call())).isInstanceOf(HostException.class);
     }

@@ -54,10 +54,10 @@ class UnwritableVolumeTest extends Sandbox {
             btrfs | for s in 16M 1M 64K 4K; do while fallocate -l $s $(mktemp -p data); do :; done; done | space | rm data/*
             btrfs | btrfs quota enable .; btrfs quota rescan -w .; btrfs qgroup limit 4K . | quota | btrfs quota disable .
             ext4 | chattr +i data | immutable | chattr -i data
-            ext4 | mount -o bind,ro data data | read-only | umount data
+            ext4 | mount -o bind,ro data data | read-only | umount -l data
             ext4 | rmdir data | No such file | mkdir data
-            ext4 | mount -t tmpfs other data | mounted over | umount data
-            ext4 | mount -t tmpfs other $0 | mounted over | test ! -e .sfo; cd /; umount $0
+            ext4 | mount -t tmpfs other data | mounted over | umount -l data
+            ext4 | mount -t tmpfs other $0 | mounted over | test ! -e .sfo; cd /; umount -l $0
             """)
     void namesTheCauseUntilItIsRemoved(String mkfs, String cause, String keyword, String cure) throws Exception {
         VolumeWatch watch = serve(mkfs);
@@ -71,7 +71,7 @@ class UnwritableVolumeTest extends Sandbox {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"mount -o remount,ro $0", "mount -o remount,bind,ro $0", "cd /; umount $0"})
+    @ValueSource(strings = {"mount -o remount,ro $0", "mount -o remount,bind,ro $0", "cd /; umount -l $0"})
     void asksForARepairOfTheMount(String cause) throws Exception {
         VolumeWatch watch = serve("ext4");
         onVolume(cause);

@@ -57,15 +57,16 @@ class HostLinkTest extends Sandbox {
         lan.adapter("a", openStep).keep(openStep, call());
     }
 
+    /** A new port each time: a process that another test is starting can briefly keep a closed socket open. */
     private static ServerSocketChannel listen(String group) throws HostException {
-        return Namespace.of(group).call(() -> ServerSocketChannel.open().bind(new InetSocketAddress(PORT)), call());
+        return Namespace.of(group).call(() -> ServerSocketChannel.open().bind(new InetSocketAddress(0)), call());
     }
 
-    private static Socket connect(Namespace from, String address, int millis) throws HostException {
+    private static Socket connect(Namespace from, String address, int port, int millis) throws HostException {
         return from.call(
                 () -> {
                     Socket socket = new Socket();
-                    socket.connect(new InetSocketAddress(TestNetwork.address(address), PORT), millis);
+                    socket.connect(new InetSocketAddress(TestNetwork.address(address), port), millis);
                     socket.setSoTimeout(10_000);
                     return socket;
                 },
@@ -75,7 +76,7 @@ class HostLinkTest extends Sandbox {
     /** The client's address as a server of the group sees it. */
     private static InetAddress seenBy(String group, Namespace from, String address) throws Exception {
         try (ServerSocketChannel server = listen(group);
-                Socket client = connect(from, address, 10_000);
+                Socket client = connect(from, address, server.socket().getLocalPort(), 10_000);
                 Socket accepted = server.socket().accept()) {
             assertThat(accepted.getPort()).isEqualTo(client.getLocalPort());
             return accepted.getInetAddress();
@@ -89,7 +90,7 @@ class HostLinkTest extends Sandbox {
 
     private void assertUnreachable() {
         for (String address : List.of(V4, V6)) {
-            assertThatThrownBy(() -> connect(lan.a, address, 200).close()).hasMessageContaining("timed out");
+            assertThatThrownBy(() -> connect(lan.a, address, PORT, 200).close()).hasMessageContaining("timed out");
         }
     }
 
@@ -166,7 +167,7 @@ class HostLinkTest extends Sandbox {
     void aStandbysConnectionIsResetAndFindsTheNewServerInBothDirections(String address) throws Exception {
         lan.open("a", usual());
         try (ServerSocketChannel server = listen(lan.groupA);
-                Socket client = connect(lan.b, address, 10_000);
+                Socket client = connect(lan.b, address, server.socket().getLocalPort(), 10_000);
                 Socket accepted = server.socket().accept()) {
             assertThat(accepted.isConnected()).isTrue();
             String[] connections = lan.network("a").connections(lan.groupA).toArray(String[]::new);
@@ -177,7 +178,7 @@ class HostLinkTest extends Sandbox {
         lan.revert("a", new ClosedInterface(lan.groupA, usual(), "a"));
         lan.revert("a", new GroupHost(lan.groupA));
         try (ServerSocketChannel server = listen(lan.groupB);
-                Socket client = connect(lan.b, address, 10_000);
+                Socket client = connect(lan.b, address, server.socket().getLocalPort(), 10_000);
                 Socket accepted = server.socket().accept()) {
             assertThat(accepted.isConnected()).isTrue();
             String[] connections = lan.network("b").connections(lan.groupB).toArray(String[]::new);

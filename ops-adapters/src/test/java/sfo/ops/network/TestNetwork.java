@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import sfo.ops.Sandbox;
@@ -49,6 +50,9 @@ public final class TestNetwork {
     static final String MAC = "02:77:00:00:01:00";
     static final Cidr GATEWAY = Cidr.parse("10.77.0.1/24");
     static final Cidr GATEWAY6 = Cidr.parse("fd77::1/64");
+
+    /** The adapters match the interfaces of all groups on this machine to NICs by index, so no two NICs share one. */
+    private static final AtomicInteger INDEX = new AtomicInteger();
 
     public final Namespace a;
     final Namespace b;
@@ -81,8 +85,14 @@ public final class TestNetwork {
 
     private Namespace addHost(String name, int number) {
         Namespace host = addNamespace(sandbox.id + name);
-        String cable = "link add p%1$d" + name + " up master br0 type veth peer name eth%1$d netns " + host;
-        ip(bridge, cable.formatted(0), cable.formatted(1));
+        for (int nic = 0; nic < 2; nic++) {
+            String port = "p" + nic + name;
+            ip(
+                    host,
+                    "link add eth%d index %d type veth peer name %s netns %s"
+                            .formatted(nic, INDEX.addAndGet(100), port, bridge));
+            ip(bridge, "link set " + port + " master br0 up");
+        }
         ip(
                 host,
                 "addr add 10.77.0." + number + "/24 dev eth0",

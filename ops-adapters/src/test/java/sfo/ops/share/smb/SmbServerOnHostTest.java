@@ -26,6 +26,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers;
 import sfo.ops.share.AnsweringSharesAdapter;
 import sfo.ops.share.ServerHost;
+import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringShares;
@@ -198,7 +199,9 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
         Files.writeString(later.resolve("data/hello"), "from the later one");
         assertThat(host.smb("there", "%", "get hello -")).contains("from the later one");
         adapter.revert(after, Facts.NOTHING, call());
-        run("umount", own, foreign, later);
+        for (Path volume : List.of(own, foreign, later)) {
+            Mounts.unmount(EXEC, volume, call());
+        }
     }
 
     private boolean heldInside(Path volume) throws Exception {

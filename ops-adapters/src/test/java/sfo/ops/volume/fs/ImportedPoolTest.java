@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.CommandsContract;
@@ -31,6 +32,7 @@ import sfo.testing.LongTest;
 /** The pool of a primary volume is imported under its claim, by a real zfs-fuse, and exported without a trace. */
 @HostTest
 @LongTest
+@Isolated
 class ImportedPoolTest extends CommandsContract<ImportedPool> {
     private static final String POOL = "g1.v1";
 

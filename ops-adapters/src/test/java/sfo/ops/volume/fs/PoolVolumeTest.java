@@ -14,6 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import sfo.ops.Sandbox;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -30,6 +32,7 @@ import sfo.testing.HostTest;
 
 /** Snapshots, scrubs and streams of a real pool, by a real zfs-fuse, to another pool of the same host. */
 @HostTest
+@Execution(ExecutionMode.SAME_THREAD)
 class PoolVolumeTest extends Sandbox {
     private static final String RECORD = "a record that is told from all others ";
     /** Runs its words; what is to be received goes no further than that, which file $0 tells, and does not end. */

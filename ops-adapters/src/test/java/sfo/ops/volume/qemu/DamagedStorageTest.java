@@ -18,6 +18,7 @@ import sfo.ops.Sandbox;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.fs.FileSystemCheck;
+import sfo.ops.volume.fs.LoopDevices;
 import sfo.ops.volume.qemu.daemon.FuseExport;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Volume;
@@ -104,8 +105,12 @@ class DamagedStorageTest extends Sandbox {
         return volume;
     }
 
-    private String onDisk(String script) throws Exception {
-        return run("sh", "-ec", script, pair.a.mirror.disk(GROUP, "v1"), pair.a.point());
+    private String onDisk(String script) {
+        Path disk = pair.a.mirror.disk(GROUP, "v1");
+        String output = run("sh", "-ec", script, disk, pair.a.point());
+        // A server that another test is starting briefly has a copy of every mount.
+        until(() -> LoopDevices.over(disk).isEmpty());
+        return output;
     }
 
     @ParameterizedTest

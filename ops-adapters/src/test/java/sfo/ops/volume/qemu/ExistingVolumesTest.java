@@ -17,6 +17,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -40,6 +41,7 @@ import sfo.testing.LongTest;
 @Timeout(240)
 @HostTest
 @LongTest
+@Isolated
 class ExistingVolumesTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
     private static final Claim SECOND = claim(2, "b");

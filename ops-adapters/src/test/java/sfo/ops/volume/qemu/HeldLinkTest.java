@@ -6,6 +6,7 @@ import static sfo.ops.Samples.GROUP;
 import static sfo.ops.Samples.claim;
 
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import sfo.ops.Sandbox;
 import sfo.ops.volume.RecordWriter;
@@ -23,6 +24,7 @@ import sfo.testing.Invariants;
 
 /** A link that holds writes until they are released (ADR 0011), on real daemons. */
 @HostTest
+@Order(1) // Mostly waits, so it starts first.
 class HeldLinkTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import sfo.ops.Sandbox;
 import sfo.ops.volume.RecordWriter;
@@ -21,6 +22,7 @@ import sfo.testing.HostTest;
 
 /** The daemons of a volume with the policy BLOCK follow their certificate files while a client writes. */
 @HostTest
+@Order(1) // Mostly waits, so it starts first.
 class KeyRenewalTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
 

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import sfo.ops.Sandbox;
 import sfo.ops.volume.RecordWriter;
 import sfo.ops.volume.fs.PoolImport;
@@ -24,6 +25,7 @@ import sfo.testing.SimulatedDisk;
 /** I4 for a pool when both lose power: the replica lies on a disk that forgets what was not flushed. */
 @LongTest
 @HostTest
+@Isolated
 class LostPoolWriteTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
 

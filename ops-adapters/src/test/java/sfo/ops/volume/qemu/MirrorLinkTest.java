@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -48,6 +49,7 @@ import sfo.testing.Invariants;
 
 /** What becomes of a mirror whose link breaks, whose sides return, and whose claims grow old. */
 @HostTest
+@Order(1) // Mostly waits, so it starts first.
 class MirrorLinkTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
     private static final Claim SECOND = claim(2, "b");

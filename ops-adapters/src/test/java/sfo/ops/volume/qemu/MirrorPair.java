@@ -82,6 +82,8 @@ public final class MirrorPair {
         authority = new CertificateAuthority(sandbox.dir.resolve("keys"));
         a = new Appliance("a", "10.79.0.1", exec);
         b = new Appliance("b", "10.79.0.2", exec);
+        // Before any daemon ends, because an unmount may wait for the replica.
+        List.of(a, b).forEach(each -> sandbox.atEnd(() -> Mounts.unmount(exec, each.point(), call())));
     }
 
     public static Volume volume(FileSystem type) {
@@ -192,7 +194,6 @@ public final class MirrorPair {
             mirror = newMirror();
             mount = new FileSystemMount(exec, (group, volume) -> mirror.disk(group, volume.name()));
             sandbox.atEnd(this::endDaemons);
-            sandbox.atEnd(() -> Mounts.unmount(exec, point(), call()));
         }
 
         private QemuMirror newMirror() {

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
@@ -36,6 +37,7 @@ import sfo.testing.LongTest;
 /** Tests the ZFS-specific behaviour of a replicated dataset, on a real zfs-fuse. */
 @HostTest
 @LongTest
+@Isolated
 class ZfsDatasetTest extends Sandbox {
     private static final String HOME = "tank/home";
     private static final String KEPT = HOME + ".kept-1-a";

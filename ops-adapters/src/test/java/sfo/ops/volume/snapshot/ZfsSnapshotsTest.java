@@ -14,6 +14,7 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.OnOwnKernel;
@@ -31,6 +32,7 @@ import sfo.testing.LongTest;
 
 /** Each appliance has its own pool, in a shared zfs-fuse or, on the testbed, in the kernel's OpenZFS. */
 @LongTest
+@Isolated
 class ZfsSnapshotsTest extends SnapshotMirrorContract {
     private static final boolean OPEN_ZFS = Boolean.getBoolean("sfo.testbed");
 
