@@ -12,13 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import sfo.agent.demo.Demo;
+import sfo.it.cluster.Wait;
 import sfo.protocol.json.Json;
 
-/** {@code sfo demo} as a process, in a temporary folder of its own. */
+/** {@code sfo demo} as a process, with its own temporary directory. */
 final class DemoProcess implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofMinutes(4);
+    private static final Duration LIMIT = Duration.ofMinutes(4);
 
     private final Process process;
     private final Path output;
@@ -30,9 +30,9 @@ final class DemoProcess implements AutoCloseable {
         this.temporary = temporary;
     }
 
-    /** @param temporary where it may write; several demos may share one */
-    static DemoProcess start(Path temporary, String name, String... words) throws IOException {
-        // what a shell starts in the background ignores Ctrl-C, and so would this
+    /** @param temporary a directory that several demos may share */
+    static DemoProcess start(Path temporary, String name, String... arguments) throws IOException {
+        // The demo would otherwise inherit a background job's ignored SIGINT.
         List<String> argv = new ArrayList<>(List.of(
                 "env",
                 "--default-signal=INT",
@@ -45,7 +45,7 @@ final class DemoProcess implements AutoCloseable {
         }
         String classes = System.getProperty("java.class.path");
         argv.addAll(List.of("-cp", System.getProperty("surefire.test.class.path", classes), Demo.class.getName()));
-        argv.addAll(List.of(words));
+        argv.addAll(List.of(arguments));
         Path output = temporary.resolve(name + ".out");
         Process process = new ProcessBuilder(argv)
                 .redirectErrorStream(true)
@@ -54,7 +54,7 @@ final class DemoProcess implements AutoCloseable {
         return new DemoProcess(process, output, temporary);
     }
 
-    String said() {
+    String output() {
         try {
             return Files.readString(output);
         } catch (IOException e) {
@@ -62,9 +62,9 @@ final class DemoProcess implements AutoCloseable {
         }
     }
 
-    void awaitSaid(String words) {
-        Awaitility.await(words).atMost(PATIENCE).until(() -> said().contains(words) || !process.isAlive());
-        assertThat(said()).contains(words);
+    void awaitOutput(String text) {
+        Wait.until(text, LIMIT, this::output, output -> output.contains(text) || !process.isAlive());
+        assertThat(output()).contains(text);
     }
 
     /** Sends lines to its standard input. */
@@ -78,19 +78,19 @@ final class DemoProcess implements AutoCloseable {
     }
 
     int awaitExit() throws InterruptedException {
-        assertThat(process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS))
-                .as(said())
+        assertThat(process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS))
+                .as(output())
                 .isTrue();
         return process.exitValue();
     }
 
     /** The figures on its last line. */
     JsonNode figures() throws IOException {
-        List<String> lines = said().lines().toList();
+        List<String> lines = output().lines().toList();
         return Json.MAPPER.readTree(lines.get(lines.size() - 1));
     }
 
-    /** Ctrl-C, as a terminal does it but for the group. */
+    /** Sends SIGINT to the demo alone, and not to its process group. */
     void interrupt() throws IOException, InterruptedException {
         new ProcessBuilder("sh", "-c", "kill -INT " + process.pid()).start().waitFor();
     }
@@ -99,15 +99,14 @@ final class DemoProcess implements AutoCloseable {
         process.destroyForcibly();
     }
 
-    /** Folders of labs. */
-    List<Path> left() throws IOException {
+    List<Path> labDirectories() throws IOException {
         try (Stream<Path> list = Files.list(temporary)) {
             return list.filter(p -> p.getFileName().toString().startsWith("sfo-lab-"))
                     .toList();
         }
     }
 
-    /** Processes whose command line names the folder, but for demos themselves. */
+    /** Processes whose command line names a lab's directory, except the demo. */
     List<String> processesLeft() {
         return ProcessHandle.allProcesses()
                 .filter(p -> p.pid() != process.pid())
@@ -140,9 +139,9 @@ final class DemoProcess implements AutoCloseable {
     /** The machine's own NICs and named network namespaces. */
     static List<String> networks() throws IOException {
         List<String> names = new ArrayList<>();
-        for (String folder : List.of("/sys/class/net", "/run/netns")) {
-            if (Files.isDirectory(Path.of(folder))) {
-                try (Stream<Path> all = Files.list(Path.of(folder))) {
+        for (String directory : List.of("/sys/class/net", "/run/netns")) {
+            if (Files.isDirectory(Path.of(directory))) {
+                try (Stream<Path> all = Files.list(Path.of(directory))) {
                     all.map(Path::toString).sorted().forEach(names::add);
                 }
             }
@@ -151,13 +150,9 @@ final class DemoProcess implements AutoCloseable {
     }
 
     void assertNothingLeft() throws IOException {
-        Awaitility.await("processes, loop devices and mounts of labs in " + temporary)
-                .atMost(Duration.ofSeconds(15))
-                .untilAsserted(() -> {
-                    assertThat(processesLeft()).isEmpty();
-                    assertThat(devicesLeft()).isEmpty();
-                });
-        assertThat(left()).as(said()).isEmpty();
+        Wait.until("no process remains", Duration.ofSeconds(15), this::processesLeft, List::isEmpty);
+        Wait.until("no loop device or mount remains", Duration.ofSeconds(15), this::devicesLeft, List::isEmpty);
+        assertThat(labDirectories()).as(output()).isEmpty();
     }
 
     @Override

@@ -23,7 +23,7 @@ class DrillIT extends Scenario {
     void serveEveryKindOfResource() throws IOException {
         create(localServers().tools("debugfs", "tgtd", "mkfs.xfs", "mkfs.btrfs"));
         cluster.real().lab.enableHttp();
-        cluster.real().lab.separateEtc();
+        HostFiles.separateEtc(cluster);
         cluster.serve();
         a.sfo.must("cdp create demo/disks --size 320M --fs xfs");
         a.sfo.must("cdp create demo/more --size 256M --fs btrfs");

@@ -3,15 +3,15 @@ package sfo.it.scenario;
 import org.junit.jupiter.api.Test;
 import sfo.testing.LongTest;
 
-/** Beside {@link NamespaceDemoIT}, which tries the same demo where more can be left behind. */
+/** The demo without root. {@link NamespaceDemoIT} also covers mounts, devices and networks. */
 @LongTest
-class EmbeddedDemoIT extends DemoStories {
+class EmbeddedDemoIT extends DemoContract {
     EmbeddedDemoIT() {
         super("embedded");
     }
 
     @Test
-    void afterCtrlCInTheMiddleOfTheFailoverNothingIsLeft() throws Exception {
-        interruptedItLeavesNothing("sfo failover");
+    void ctrlCDuringTheFailoverLeavesNothing() throws Exception {
+        assertCtrlCLeavesNothing("sfo failover");
     }
 }

@@ -3,26 +3,26 @@ package sfo.it.scenario;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import sfo.it.harness.Labs;
+import sfo.it.cluster.NamespaceCluster;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
 @HostTest
-class NamespaceDemoIT extends DemoStories {
+class NamespaceDemoIT extends DemoContract {
     NamespaceDemoIT() {
         super("namespaces");
     }
 
     @BeforeAll
-    static void onlyWhereItCanRun() throws Exception {
-        Labs.assumePossible();
+    static void requireNamespaces() throws Exception {
+        NamespaceCluster.assumePossible();
     }
 
-    /** While it is preparing, with clients at work, and in the middle of the failover. */
+    /** During the setup, while clients write, and during the failover. */
     @ParameterizedTest
     @LongTest
     @ValueSource(strings = {"both agents are up", "client started", "sfo failover"})
-    void afterCtrlCNothingIsLeft(String moment) throws Exception {
-        interruptedItLeavesNothing(moment);
+    void ctrlCLeavesNothing(String moment) throws Exception {
+        assertCtrlCLeavesNothing(moment);
     }
 }

@@ -17,8 +17,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import sfo.agent.lab.Sfo;
-import sfo.it.harness.Labs;
+import sfo.it.cluster.NamespaceCluster;
 import sfo.protocol.json.Json;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
@@ -37,9 +36,9 @@ class WebDemoIT {
     }
 
     private static List<URI> dashboards(DemoProcess demo) {
-        demo.awaitSaid("demo> ");
+        demo.awaitOutput("demo> ");
         return Pattern.compile("http://127\\.0\\.0\\.1:\\d+/")
-                .matcher(demo.said())
+                .matcher(demo.output())
                 .results()
                 .map(match -> URI.create(match.group()))
                 .toList();
@@ -55,12 +54,14 @@ class WebDemoIT {
     }
 
     private boolean serves(URI dashboard) throws IOException, InterruptedException {
-        return Sfo.group(status(dashboard)).path("servedHere").asBoolean();
+        return status(dashboard).at("/groups/0/servedHere").asBoolean();
     }
 
     private static void assertNoWriteWasLost(DemoProcess demo) throws Exception {
-        assertThat(demo.awaitExit()).as(demo.said()).isZero();
-        assertThat(demo.said()).contains("acknowledged writes checked, 0 lost").doesNotContain("Failed:");
+        assertThat(demo.awaitExit()).as(demo.output()).isZero();
+        assertThat(demo.output())
+                .contains("acknowledged writes checked, 0 lost")
+                .doesNotContain("Failed:");
         assertThat(demo.figures().path("acknowledged_writes").asLong()).isPositive();
         assertThat(demo.figures().path("lost_writes").asLong(-1)).isZero();
         demo.assertNothingLeft();
@@ -76,20 +77,20 @@ class WebDemoIT {
             assertThat(serves(a)).isTrue();
 
             demo.type("cut c", "cut a", "a sfo status", "failover --reason \"two words\"", "status");
-            demo.awaitSaid("Client: ");
-            assertThat(demo.said()).contains("Expected one appliance", "Appliance a is off");
-            assertThat(serves(b)).as(demo.said()).isTrue();
+            demo.awaitOutput("Client: ");
+            assertThat(demo.output()).contains("Expected one appliance", "Appliance a is off");
+            assertThat(serves(b)).as(demo.output()).isTrue();
             assertThatThrownBy(() -> status(a)).isInstanceOf(IOException.class);
 
             demo.type("on a", "undo", "b sfo history --json", "sfo watch");
-            demo.awaitSaid("sfo watch does not end");
-            assertThat(serves(a)).as(demo.said()).isTrue();
-            assertThat(demo.said()).contains("\"reason\":\"two words\"").doesNotContain("(exit code");
+            demo.awaitOutput("sfo watch does not end");
+            assertThat(serves(a)).as(demo.output()).isTrue();
+            assertThat(demo.output()).contains("\"reason\":\"two words\"").doesNotContain("(exit code");
 
             Path bundle = temporary.resolve("bundle.zip");
             demo.type("sfo support-bundle -o " + bundle, "move", "quit");
             assertNoWriteWasLost(demo);
-            assertThat(demo.said()).contains("a# sfo move demo").doesNotContain("(exit code", "Not collected");
+            assertThat(demo.output()).contains("a# sfo move demo").doesNotContain("(exit code", "Not collected");
             try (ZipFile zip = new ZipFile(bundle.toFile())) {
                 assertThat(zip.stream().map(ZipEntry::getName))
                         .contains("checks/demo.json", "logs/agent.log")
@@ -106,7 +107,7 @@ class WebDemoIT {
     @Test
     @HostTest
     void dashboardsInNamespacesFollowAPowerCutAFailoverAndAnUndo() throws Exception {
-        Labs.assumePossible();
+        NamespaceCluster.assumePossible();
         cutFailOverAndUndo("namespaces", "logs/mirrors/demo.tank/core.log", "logs/servers/demo/nfs/ganesha.log");
     }
 
@@ -116,16 +117,16 @@ class WebDemoIT {
             demo.type("cut a");
             demo.endInput();
             assertNoWriteWasLost(demo);
-            assertThat(demo.said()).contains("No appliance is serving the group");
+            assertThat(demo.output()).contains("No appliance is serving the group");
         }
     }
 
     @Test
     void ctrlCAtThePromptLeavesNothing() throws Exception {
         try (DemoProcess demo = start("embedded")) {
-            demo.awaitSaid("demo> ");
+            demo.awaitOutput("demo> ");
             demo.interrupt();
-            assertThat(demo.awaitExit()).as(demo.said()).isEqualTo(130);
+            assertThat(demo.awaitExit()).as(demo.output()).isEqualTo(130);
             demo.assertNothingLeft();
         }
     }

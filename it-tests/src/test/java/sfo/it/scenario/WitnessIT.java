@@ -20,7 +20,7 @@ class WitnessIT extends Scenario {
     private Node w;
 
     static boolean hasLease(Status status) {
-        return status.answers() && status.group().path("waiting").asText().isEmpty();
+        return status.answers() && status.waiting().isEmpty();
     }
 
     @BeforeEach

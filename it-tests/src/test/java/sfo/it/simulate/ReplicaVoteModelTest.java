@@ -1,6 +1,7 @@
 package sfo.it.simulate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,7 +11,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import sfo.it.harness.Labs;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.testing.HostTest;
@@ -36,7 +36,8 @@ class ReplicaVoteModelTest {
     }
 
     private String search(String variant) throws Exception {
-        Labs.assumePossible("spin", "gcc");
+        assumeThat(Exec.find("spin")).as("spin").isPresent();
+        assumeThat(Exec.find("gcc")).as("gcc").isPresent();
         Files.copy(MODEL, directory.resolve("model.pml"));
         return new Exec()
                 .need(
