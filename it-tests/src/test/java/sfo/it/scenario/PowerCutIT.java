@@ -43,7 +43,7 @@ class PowerCutIT extends Scenario {
 
     @BeforeEach
     void serveEachFileSystem() {
-        reuse(localServers().withoutVolume().tools("nbdkit", "nbdfuse", "mkfs.xfs", "mkfs.btrfs", "tcpdump", "tgtd"));
+        reuse(localServers().withoutVolume().tools("nbdfuse", "mkfs.xfs", "mkfs.btrfs", "tcpdump", "tgtd"));
         if (a.disks().isEmpty()) {
             MEBIBYTES.forEach((type, size) -> createExport(type, size, "--fs " + type));
             a.sfo.must("target create demo vm --volume ext4 --size 32M");
