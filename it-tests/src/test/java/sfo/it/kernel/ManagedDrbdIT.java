@@ -59,7 +59,8 @@ class ManagedDrbdIT extends Scenario {
 
         // A creation that fails at its last step leaves both devices blank.
         cluster.members().forEach(member -> member.sh("ln -sf /bin/false /usr/sbin/mkfs.ext4"));
-        assertThat(b.sfo.attempt(create + " --engine drbd --size 40M --wipe").out())
+        assertThat(b.sfo.expect(ExitCode.ROLLED_BACK.code(), create + " --engine drbd --size 40M --wipe")
+                        .out())
                 .contains("was not created");
         cluster.members()
                 .forEach(member -> assertThat(signaturesAfterRemoval(member)).isEmpty());
