@@ -6,7 +6,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
-import java.util.Optional;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.ClusterSpec;
+import sfo.it.cluster.Need;
+import sfo.it.cluster.machine.LeaseModules;
 import sfo.it.release.Release;
 import sfo.protocol.model.Engine;
 import sfo.testing.Released;
@@ -26,13 +29,25 @@ public final class Chaos {
         System.exit(checker.violations().isEmpty() ? 0 : 1);
     }
 
+    /** Two members, a witness and a lease. */
+    static ClusterSpec spec(Engine engine) {
+        return ClusterSpec.needing(Need.REAL_SERVERS)
+                .tools("tcpdump", "tgtd", "gcc")
+                .engine(engine)
+                .nodes("a", "b", Cluster.WITNESS)
+                .group("--lease 5")
+                .disks(320)
+                .volume("--size 256M")
+                .beforeStart(LeaseModules::install);
+    }
+
     static Checker run(Engine engine, Duration time, long seed, int first, int last) throws Exception {
         Path directory = Files.createDirectories(Path.of("target", "chaos", engine.word() + "-" + seed + "-" + first));
-        Optional<Path> release =
-                first == 0 ? Optional.of(Release.build(Released.V0_1_0).launcher()) : Optional.empty();
-        try (ChaosSite site = new ChaosSite(engine)) {
-            site.serve(release);
-            try (Run run = new Run(site, directory)) {
+        try (Cluster cluster = spec(engine).create()) {
+            if (first == 0) {
+                Release.build(Released.V0_1_0).install(cluster);
+            }
+            try (Run run = new Run(cluster, directory)) {
                 long begin = System.nanoTime();
                 boolean ready = (first > 0 || run.upgrade(seed)) && run.prepare();
                 int played = first;

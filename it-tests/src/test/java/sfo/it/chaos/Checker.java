@@ -106,6 +106,8 @@ final class Checker {
                         possible.add("torn");
                     }
                 }
+            } else if (event.is("verify") && !event.ok()) {
+                found.add(new Violation(Check.DATA, event.end(), event.value()));
             } else if (event.is("read") && event.ok()) {
                 String expected = stored.getOrDefault(register, "0");
                 if (!event.value().equals(expected)

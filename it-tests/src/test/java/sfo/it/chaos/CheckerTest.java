@@ -143,7 +143,7 @@ class CheckerTest {
         assertThat(IntStream.range(1, 200)
                         .boxed()
                         .flatMap(number -> Episode.of(Engine.BUILTIN, 7, number).injections().stream())
-                        .map(Episode.Injection::fault))
-                .contains(Fault.values());
+                        .map(Episode.Injection::action))
+                .contains(Action.values());
     }
 }

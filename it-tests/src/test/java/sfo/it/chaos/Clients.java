@@ -6,30 +6,36 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.NamespaceLab;
-import sfo.ops.api.HostException;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.client.KernelClient;
+import sfo.it.cluster.client.NativeProgram;
+import sfo.it.cluster.client.Program;
+import sfo.it.cluster.client.Protocol;
 import sfo.protocol.model.IscsiTarget;
 
-/** The clients of a run. Each records every request in the history. */
+/** The clients of a run. The library clients record every request in the history, and the kernel's NFS client its losses. */
 final class Clients implements AutoCloseable {
     private static final int SLOTS = 256;
     private static final long PACE_MILLIS = 100;
     private static final Map<String, String> NAMES =
-            Map.of("smb", "s", "nfs3", "/n", "nfs4", "/n", "iscsi", IscsiTarget.iqn(Lab.GROUP, "vm"));
+            Map.of("smb", "s", "nfs3", "/n", "nfs4", "/n", "iscsi", IscsiTarget.iqn(Cluster.GROUP, "vm"));
     private static final List<String> WRITERS = List.of("smb", "nfs3", "iscsi");
 
-    private final NamespaceLab lab;
+    private final Cluster cluster;
     private final History history;
     private final Path program;
     private final Workers workers = new Workers();
     private final Map<String, Long> lastWriteBegan = new ConcurrentHashMap<>();
     private final Process prober;
+    private final RunningClient kernel;
 
-    Clients(NamespaceLab lab, History history) throws IOException, HostException {
-        this.lab = lab;
+    Clients(Cluster cluster, History history) throws IOException {
+        this.cluster = cluster;
         this.history = history;
-        this.program = Connection.compile(lab.folder());
+        this.program = NativeProgram.compile(
+                cluster, Clients.class, "client.c", "-I/usr/include/samba-4.0 -lnfs -liscsi -lsmbclient");
+        this.kernel = KernelClient.boot(cluster, 1).mount(Protocol.NFS3, "n").start(Program.APPEND);
         this.prober = new ProcessBuilder(command("arp", "eth0"))
                 .inheritIO()
                 .redirectInput(ProcessBuilder.Redirect.PIPE)
@@ -37,7 +43,7 @@ final class Clients implements AutoCloseable {
     }
 
     private List<String> command(String protocol, String name) {
-        return lab.atClient(List.of(program.toString(), protocol, Lab.ADDRESS, name));
+        return cluster.real().client().command(List.of(program.toString(), protocol, Cluster.ADDRESS, name));
     }
 
     private Connection connect(String protocol) {
@@ -159,6 +165,15 @@ final class Clients implements AutoCloseable {
                 }
             }
         }
+        long begin = System.currentTimeMillis();
+        List<String> lost = kernel.verify().lost();
+        history.add(
+                begin,
+                kernel.workload().name(),
+                "verify",
+                kernel.count() + " changes",
+                String.join("; ", lost),
+                lost.isEmpty());
         return true;
     }
 

@@ -1,18 +1,11 @@
 package sfo.it.chaos;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import sfo.ops.api.Call;
-import sfo.ops.api.HostException;
-import sfo.ops.exec.Exec;
 
 /** A process of {@code client.c}. The request after an error starts a new one. */
 final class Connection implements AutoCloseable {
@@ -24,21 +17,6 @@ final class Connection implements AutoCloseable {
 
     Connection(List<String> command) {
         this.command = command;
-    }
-
-    static Path compile(Path directory) throws IOException, HostException {
-        Path program = directory.resolve("chaos-client");
-        try (InputStream source = Connection.class.getResourceAsStream("client.c")) {
-            String gcc = "gcc -Wall -Wextra -Werror -I/usr/include/samba-4.0 -x c - -lnfs -liscsi -lsmbclient -o";
-            List<String> argv = new ArrayList<>(List.of(gcc.split(" ")));
-            argv.add(program.toString());
-            new Exec()
-                    .need(
-                            Call.within(Duration.ofMinutes(2)),
-                            argv,
-                            new String(source.readAllBytes(), StandardCharsets.UTF_8));
-        }
-        return program;
     }
 
     Reply ask(String request) throws IOException, InterruptedException {

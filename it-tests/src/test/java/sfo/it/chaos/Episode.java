@@ -24,9 +24,9 @@ record Episode(int number, List<Injection> injections, boolean brief, List<Repai
     }
 
     /** @param variant selects the server, or the size of a clock step */
-    record Injection(Fault fault, Role role, int variant, long thenPauseMillis) {
+    record Injection(Action action, Role role, int variant, long thenPauseMillis) {
         String name() {
-            return (fault + ":" + role).toLowerCase(Locale.ROOT).replace('_', '-');
+            return (action + ":" + role).toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
 
@@ -35,20 +35,20 @@ record Episode(int number, List<Injection> injections, boolean brief, List<Repai
     /** The same seed and number always give the same episode. */
     static Episode of(Engine engine, long seed, int number) {
         Random random = new Random(new SplittableRandom(seed * 1_000_003 + number).nextLong());
-        List<Fault> faults = Stream.of(Fault.values())
-                .filter(fault -> fault.appliesTo(engine))
-                .flatMap(fault -> Collections.nCopies(fault.weight, fault).stream())
+        List<Action> actions = Stream.of(Action.values())
+                .filter(action -> action.appliesTo(engine))
+                .flatMap(action -> Collections.nCopies(action.weight, action).stream())
                 .toList();
         List<Injection> injections = new ArrayList<>();
         for (int left = List.of(1, 1, 2, 2, 3).get(random.nextInt(5)); left > 0; left--) {
-            Fault fault = faults.get(random.nextInt(faults.size()));
-            List<Role> roles = switch (fault.scope) {
+            Action action = actions.get(random.nextInt(actions.size()));
+            List<Role> roles = switch (action.scope) {
                 case ACTIVE -> List.of(Role.ACTIVE);
                 case MEMBER -> List.of(Role.ACTIVE, Role.ACTIVE, Role.STANDBY);
                 case ANY -> List.of(Role.ACTIVE, Role.ACTIVE, Role.ACTIVE, Role.STANDBY, Role.STANDBY, Role.WITNESS);
             };
-            long pause = random.nextInt(fault == Fault.MOVE || random.nextBoolean() ? 2_000 : 8_000);
-            injections.add(new Injection(fault, roles.get(random.nextInt(roles.size())), random.nextInt(6), pause));
+            long pause = random.nextInt(action == Action.MOVE || random.nextBoolean() ? 2_000 : 8_000);
+            injections.add(new Injection(action, roles.get(random.nextInt(roles.size())), random.nextInt(6), pause));
         }
         List<Role> order = new ArrayList<>(List.of(Role.values()));
         Collections.shuffle(order, random);
@@ -61,10 +61,10 @@ record Episode(int number, List<Injection> injections, boolean brief, List<Repai
     /** Whether the manual promises service: for one fault, or for several of one appliance that does not serve. */
     boolean promisesService() {
         List<Injection> harmful = injections.stream()
-                .filter(one -> one.fault() != Fault.CLOCK_STEP)
+                .filter(one -> one.action() != Action.CLOCK_STEP)
                 .toList();
         if (harmful.size() == 1 && harmful.get(0).role() == Role.ACTIVE) {
-            return harmful.get(0).fault().promise != Fault.Promise.NONE;
+            return harmful.get(0).action().promise != Action.Promise.NONE;
         }
         return Stream.of(Role.STANDBY, Role.WITNESS)
                 .anyMatch(role -> harmful.stream().allMatch(one -> one.role() == role));

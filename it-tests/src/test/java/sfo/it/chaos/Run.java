@@ -8,51 +8,63 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import sfo.agent.lab.Capture;
-import sfo.agent.lab.Lab;
-import sfo.agent.lab.NamespaceLab;
-import sfo.ops.api.HostException;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Status;
 
-/** Plays episodes on a site, and leaves the history, the capture and the agents' logs in a directory. */
+/** Plays episodes on a cluster, and leaves the history, the capture and the agents' logs in a directory. */
 final class Run implements AutoCloseable {
     /** Twice the longest outage in the manual's fault table, and an NFSv4 grace period. */
     private static final Duration PROMISED = Duration.ofSeconds(90);
     /** Long enough to show a status that stays healthy. */
     private static final Duration UNPROMISED = Duration.ofMillis(Checker.FALSE_HEALTH_MILLIS + 5_000);
-    /** A fault has reached the clients by then: the lease is 4 s. */
-    private static final long SETTLE_MILLIS = 6_000;
+    /** A fault has reached the clients by then: the lease is 5 s. */
+    private static final long SETTLE_MILLIS = 7_000;
 
     private static final Duration RECOVERY = Duration.ofMinutes(3);
 
-    final ChaosSite site;
-    final History history;
-    final Clients clients;
+    private final Cluster cluster;
+    private final Injector injector;
+    private final History history;
+    private final Clients clients;
     private final Path directory;
-    private final Operator operator;
+    private final Recovery recovery;
     private final Capture capture;
     /** When the faults were injected that use up the agent's repairs. */
     private final List<Long> repairs = new ArrayList<>();
 
-    private String active = "a";
+    private Node active;
 
-    /** @param site one that is being served */
-    Run(ChaosSite site, Path directory) throws IOException, HostException, InterruptedException {
-        this.site = site;
+    /** Starts the group and its clients on a new cluster of {@link Chaos#spec}. */
+    Run(Cluster cluster, Path directory) throws IOException, InterruptedException {
+        this.cluster = cluster;
         this.directory = directory;
+        active = cluster.home();
+        injector = new Injector(cluster);
+        cluster.nodes().forEach(injector::repair);
+        cluster.serve();
+        active.sfo.must("target create demo vm --volume tank --size 16M");
+        active.sfo.must("group set demo --auto-failover on");
+        active.sh("cd " + Cluster.TANK + "/data; mkdir -m 777 smb nfs");
         history = new History(directory.resolve("history.tsv"));
-        capture = site.lab.capture(
-                "inbound and src host " + Lab.ADDRESS + " and (arp or tcp[tcpflags] & (tcp-syn|tcp-rst) != 0)");
-        clients = new Clients(site.lab, history);
+        capture = cluster.real()
+                .network()
+                .capture("inbound and src host " + Cluster.ADDRESS
+                        + " and (arp or tcp[tcpflags] & (tcp-syn|tcp-rst) != 0)");
+        clients = new Clients(cluster, history);
         clients.startWriters();
-        operator = new Operator(site, history);
-        site.connectFences(history);
+        recovery = new Recovery(cluster, history);
     }
 
     /** Upgrades the appliances in the manual's order: the active one last. */
-    boolean upgrade(long seed) throws IOException, HostException, InterruptedException {
+    boolean upgrade(long seed) throws InterruptedException {
         long begin = System.currentTimeMillis();
         for (String appliance : seed % 2 == 0 ? List.of("b", "w", "a") : List.of("w", "b", "a")) {
-            site.upgrade(appliance);
-            site.group.awaitAllUp();
+            Node node = cluster.node(appliance);
+            node.stopAgent();
+            node.agent.useCurrentBuild();
+            node.start();
+            cluster.awaitAllUp();
             awaitService(PROMISED, true, "the upgrade of " + appliance);
         }
         boolean ready = recover(RECOVERY);
@@ -61,33 +73,34 @@ final class Run implements AutoCloseable {
     }
 
     /** Turns on what version 0.1.0 lacks. NFSv4 clients that have died prolong each grace period to the lease. */
-    boolean prepare() throws IOException, HostException, InterruptedException {
-        site.group.must(active, "group set demo --nfs-lease 10 -y");
-        site.group.awaitVote(active, Operator.peerOf(active));
+    boolean prepare() throws InterruptedException {
+        active.sfo.must("group set demo --nfs-lease 10 -y");
+        active.sfo.await("every link holds writes", Status::holdsWrites);
+        cluster.awaitReady(active);
         // The former lease applies to the next start too, so the NFSv4 clients begin after a move.
-        site.group.must(active, "move demo -y --to " + Operator.peerOf(active));
+        active.sfo.must("move demo -y --to " + cluster.peerOf(active));
         clients.startLockers();
         return recover(RECOVERY);
     }
 
     /** Returns whether the group is ready again. */
-    boolean play(Episode episode) throws IOException, HostException, InterruptedException {
+    boolean play(Episode episode) throws InterruptedException {
         long begin = System.currentTimeMillis();
         for (Episode.Injection injection : episode.injections()) {
             long at = System.currentTimeMillis();
-            if (injection.fault() == Fault.MOVE) {
-                operator.startMove(active);
+            if (injection.action() == Action.MOVE) {
+                recovery.startMove(active);
             } else {
-                site.inject(injection.fault(), appliance(injection.role()), injection.variant());
+                injector.inject(injection.action(), appliance(injection.role()), injection.variant());
             }
             history.add(
                     at,
-                    appliance(injection.role()),
+                    appliance(injection.role()).name(),
                     "fault",
                     injection.name(),
                     Integer.toString(injection.variant()),
                     true);
-            if (injection.fault().promise == Fault.Promise.REPAIRED) {
+            if (injection.action().promise == Action.Promise.REPAIRED) {
                 repairs.add(at);
             }
             Thread.sleep(injection.thenPauseMillis());
@@ -100,8 +113,8 @@ final class Run implements AutoCloseable {
         for (Episode.Repair repair : episode.repairs()) {
             Thread.sleep(repair.afterMillis());
             long at = System.currentTimeMillis();
-            site.repair(appliance(repair.role()));
-            history.add(at, appliance(repair.role()), "repair", "", "", true);
+            injector.repair(appliance(repair.role()));
+            history.add(at, appliance(repair.role()).name(), "repair", "", "", true);
         }
         boolean ready = recover(RECOVERY);
         history.add(begin, "schedule", "episode", Integer.toString(episode.number()), episode.name(), ready);
@@ -113,11 +126,11 @@ final class Run implements AutoCloseable {
         return repairs.size() > 3 && repairs.get(repairs.size() - 1) >= episodeBegin;
     }
 
-    String appliance(Episode.Role role) {
+    Node appliance(Episode.Role role) {
         return switch (role) {
             case ACTIVE -> active;
-            case STANDBY -> Operator.peerOf(active);
-            case WITNESS -> NamespaceLab.WITNESS;
+            case STANDBY -> cluster.peerOf(active);
+            case WITNESS -> cluster.node(Cluster.WITNESS);
         };
     }
 
@@ -131,20 +144,20 @@ final class Run implements AutoCloseable {
         }
     }
 
-    boolean recover(Duration limit) throws IOException, HostException, InterruptedException {
-        Optional<String> serving = operator.awaitReady(clients, limit);
+    boolean recover(Duration limit) throws InterruptedException {
+        Optional<Node> serving = recovery.awaitReady(clients, limit);
         active = serving.orElse(active);
         return serving.isPresent();
     }
 
     /** Ends the clients' work, and checks the run. */
     Checker check() throws IOException, InterruptedException {
-        operator.close();
+        recovery.close();
         long begin = System.currentTimeMillis();
         if (!clients.readBack()) {
             history.add(begin, "schedule", "recovery", "", "the clients could not read their data back", false);
         }
-        List<String> frames = ChaosSite.APPLIANCES.stream()
+        List<String> frames = cluster.spec.names().stream()
                 .flatMap(appliance -> capture.from(appliance).stream())
                 .sorted()
                 .toList();
@@ -156,8 +169,10 @@ final class Run implements AutoCloseable {
     public void close() throws IOException {
         try (capture;
                 clients;
-                operator) {
-            site.copyLogs(directory);
+                recovery) {
+            for (Node node : cluster.nodes()) {
+                Files.writeString(directory.resolve(node + ".log"), node.log());
+            }
         }
     }
 }

@@ -84,7 +84,10 @@ public enum Fault {
     }
     /** Does nothing to an appliance without power, or to a process that an earlier fault has ended. */
     public void injectIfPossible(Cluster cluster, Node node) {
-        if (node.hasPower()) {
+        if (this == AGENT_KILLED) {
+            // It cannot exit while it waits for a hung disk.
+            node.signalAgent("KILL");
+        } else if (node.hasPower()) {
             inject(cluster, node, arguments -> node.sh("pkill " + arguments + " || [ $? = 1 ]"));
         }
     }

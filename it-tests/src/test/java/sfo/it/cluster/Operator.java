@@ -121,9 +121,14 @@ public final class Operator {
     }
 
     public Status status() {
+        return status(COMMAND_LIMIT);
+    }
+
+    /** An agent that takes longer, such as a frozen one, counts as not answering. */
+    public Status status(Duration limit) {
         JsonNode json = MissingNode.getInstance();
         if (node.hasPower()) {
-            Reply reply = json("status");
+            Reply reply = reply(ControlSocket.ask(node.socket(), limit, words("status --json")));
             json = reply.exit() == 0 ? reply.json() : json;
         }
         return new Status(json.has("body") ? json.get("body") : json, node.groupName());

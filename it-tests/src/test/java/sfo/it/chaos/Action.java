@@ -1,10 +1,12 @@
 package sfo.it.chaos;
 
 import java.util.EnumSet;
+import java.util.List;
+import sfo.it.cluster.Fault;
 import sfo.protocol.model.Engine;
 
-/** What a schedule can do to an appliance. */
-enum Fault {
+/** What a schedule can do to an appliance. Most actions inject the {@link Fault} of the same name. */
+enum Action {
     POWER_CUT(Scope.ANY, Promise.SERVED, 4),
     FREEZE(Scope.ANY, Promise.SERVED, 2),
     AGENT_KILLED(Scope.ANY, Promise.SERVED, 2),
@@ -51,10 +53,25 @@ enum Fault {
     /** Its relative frequency in a schedule. */
     final int weight;
 
-    Fault(Scope scope, Promise promise, int weight) {
+    Action(Scope scope, Promise promise, int weight) {
         this.scope = scope;
         this.promise = promise;
         this.weight = weight;
+    }
+
+    /** @param variant selects the server */
+    Fault fault(int variant) {
+        String server = this == SERVER_KILLED || this == SERVER_HUNG
+                ? List.of("NFS_", "SMB_", "ISCSI_").get(variant % 3)
+                : "";
+        return Fault.valueOf(server + name());
+    }
+
+    /** Whether it acts inside the appliance, and not on its power, cables or disk. */
+    boolean runsACommand() {
+        return promise == Promise.REPAIRED
+                || EnumSet.of(AGENT_KILLED, AGENT_HUNG, CLOCK_STEP, SYSTEM_DISK_FULL, VOLUME_FULL)
+                        .contains(this);
     }
 
     /** DRBD has no daemons, and the NICs of user-mode Linux never lose their carrier. */

@@ -1,0 +1,85 @@
+package sfo.it.chaos;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.Disk;
+import sfo.it.cluster.Fault;
+import sfo.it.cluster.LocalNode;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Shell;
+import sfo.protocol.model.Engine;
+
+/** Injects the cluster's faults in any combination, and repairs them. */
+final class Injector {
+    private static final List<Integer> CLOCK_STEPS = List.of(-7200, -90, -8, 8, 90, 7200);
+
+    private final Cluster cluster;
+    private final Map<Node, Disk> systemDisks = new HashMap<>();
+    /** A frozen machine runs no commands. */
+    private final Set<Node> unresponsive = new HashSet<>();
+    /** The manual asks for a reboot after a disk has hung below DRBD. */
+    private final Set<Node> needReboot = new HashSet<>();
+
+    /** Puts each agent's data on a disk that can fill up, and forgets unflushed writes. No appliance has power yet. */
+    Injector(Cluster cluster) {
+        this.cluster = cluster;
+        for (Node node : cluster.nodes()) {
+            Disk disk = node.addDisk("system", 64);
+            Shell.LOCAL.output(
+                    "mkfs.ext4", "-qF", "-b4096", disk.drive().platter().toString());
+            systemDisks.put(node, disk);
+            if (node instanceof LocalNode) {
+                node.setClock(Duration.ZERO);
+                // Reading the offset at every call would slow the servers down.
+                node.agent.environment.remove("FAKETIME_NO_CACHE");
+                node.agent.environment.put("FAKETIME_CACHE_DURATION", "1");
+            }
+        }
+    }
+
+    /** Does nothing to an appliance that has no power, or to a process that is not running. */
+    void inject(Action action, Node node, int variant) {
+        if (!node.hasPower() || (unresponsive.contains(node) && action.runsACommand())) {
+            return;
+        }
+        if (action == Action.CLOCK_STEP) {
+            node.setClock(Duration.ofSeconds(CLOCK_STEPS.get(variant)));
+            return;
+        }
+        Fault fault = action.fault(variant);
+        fault.injectIfPossible(cluster, node);
+        if (fault == Fault.FREEZE && !(node instanceof LocalNode)) {
+            unresponsive.add(node);
+        } else if (fault == Fault.DISK_HUNG && cluster.spec.engine() == Engine.DRBD) {
+            needReboot.add(node);
+        }
+    }
+
+    /** Ends every fault of an appliance, and starts what is not running. */
+    void repair(Node node) {
+        if (needReboot.remove(node)) {
+            node.cutPower();
+        }
+        cluster.real().network().heal(node);
+        if (node.hasPower()) {
+            node.disks().forEach(Disk::repair);
+            node.thaw();
+        } else {
+            node.boot();
+            node.sh("mount --mkdir "
+                    + Objects.requireNonNull(systemDisks.get(node)).device() + " " + node.data());
+        }
+        unresponsive.remove(node);
+        node.setClock(Duration.ZERO);
+        node.sh("rm -f " + node.data() + "/filler*");
+        if (!node.agentRuns()) {
+            node.start();
+        }
+    }
+}

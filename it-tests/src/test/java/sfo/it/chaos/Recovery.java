@@ -1,0 +1,148 @@
+package sfo.it.chaos;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Status;
+import sfo.it.harness.Reply;
+
+/** Watches the members' status, and types the commands that it suggests. */
+final class Recovery implements AutoCloseable {
+    private static final Duration PROMPT = Duration.ofSeconds(5);
+    /** The agents get this long to recover by themselves, and after each command. */
+    private static final long PATIENCE_MILLIS = 25_000;
+
+    private static final Pattern ADVICE = Pattern.compile(
+            "(?:on ([ab]),? run: )?sfo ((?:resume|resolve|failover|move|undo|cdp \\w+) demo[\\w/]*(?: --[\\w-]+(?: [ab]\\b)?)*)");
+
+    private final Cluster cluster;
+    private final History history;
+    private final Workers workers = new Workers();
+
+    Recovery(Cluster cluster, History history) {
+        this.cluster = cluster;
+        this.history = history;
+        cluster.members().forEach(member -> workers.start(() -> watch(member)));
+    }
+
+    private void watch(Node member) throws InterruptedException {
+        while (workers.pause(1_000)) {
+            long begin = System.currentTimeMillis();
+            Status status = member.sfo.status(PROMPT);
+            history.add(begin, member.name(), "status", "", summary(status), isHealthy(status));
+        }
+    }
+
+    private static String summary(Status status) {
+        return (status.knowsGroup() ? status.state() : "SILENT") + (status.serves() ? " serving " : " ")
+                + reasons(status) + " " + status.json().path("members").findValuesAsText("state");
+    }
+
+    private static List<String> reasons(Status status) {
+        return status.group().path("reasons").findValuesAsText("code");
+    }
+
+    private boolean isHealthy(Status status) {
+        return Set.of("NORMAL", "FAILED_OVER", "STANDING_BY").contains(status.state())
+                && reasons(status).isEmpty()
+                && status.membersUp() == cluster.nodes().size();
+    }
+
+    /** Starts a move to the other member, and does not wait for it. */
+    void startMove(Node active) {
+        workers.start(() -> type(active, "move demo --to " + cluster.peerOf(active)));
+    }
+
+    private void type(Node member, String command) {
+        long begin = System.currentTimeMillis();
+        Reply reply = member.sfo.attempt(command, "-y");
+        history.add(begin, member.name(), "command", "exit " + reply.exit(), command, reply.exit() == 0);
+        if (reply.exit() != 0) {
+            recordOutput(member, "command", reply.out() + reply.err());
+        }
+    }
+
+    private void recordOutput(Node member, String subject, String text) {
+        history.add(System.currentTimeMillis(), member.name(), "output", subject, text, true);
+    }
+
+    /** Returns the active member once the clients are served and the standby could take over, or nothing at the limit. */
+    Optional<Node> awaitReady(Clients clients, Duration limit) throws InterruptedException {
+        long begin = System.currentTimeMillis();
+        long nextAdvice = begin + PATIENCE_MILLIS;
+        Map<Node, Status> statuses = new LinkedHashMap<>();
+        while (System.currentTimeMillis() < begin + limit.toMillis()) {
+            long asked = System.currentTimeMillis();
+            Thread.sleep(1_000);
+            // systemd would restart an agent that has exited.
+            cluster.nodes().stream()
+                    .filter(node -> node.hasPower() && !node.agentRuns())
+                    .forEach(Node::start);
+            cluster.members().forEach(member -> statuses.put(member, member.sfo.status(PROMPT)));
+            for (Node member : cluster.members()) {
+                if (!statuses.get(member).serves()) {
+                    continue;
+                }
+                member.spawn("rm -f " + Cluster.TANK + "/filler*");
+                if (statuses.values().stream().anyMatch(one -> reasons(one).contains("AUTO-FAILOVER-STOPPED"))) {
+                    type(member, "group set demo --auto-failover on");
+                } else if (statuses.values().stream().allMatch(this::isHealthy)
+                        && clients.servedSince(asked)
+                        && canTakeOver(cluster.peerOf(member))) {
+                    history.add(begin, "schedule", "recovery", member.name(), describe(statuses), true);
+                    return Optional.of(member);
+                }
+            }
+            if (System.currentTimeMillis() > nextAdvice) {
+                statuses.forEach(this::followAdvice);
+                nextAdvice = System.currentTimeMillis() + PATIENCE_MILLIS;
+            }
+        }
+        statuses.forEach((member, status) -> {
+            recordOutput(member, "status", status.json().toString());
+            recordOutput(member, "check", member.sfo.check().out());
+        });
+        history.add(begin, "schedule", "recovery", "", "not ready; " + describe(statuses), false);
+        return Optional.empty();
+    }
+
+    private static String describe(Map<Node, Status> statuses) {
+        return statuses.entrySet().stream()
+                .map(one -> one.getKey() + ": " + summary(one.getValue()))
+                .collect(Collectors.joining("; "));
+    }
+
+    private static boolean canTakeOver(Node standby) {
+        JsonNode reply = standby.sfo.check().json();
+        JsonNode check = reply.has("body") ? reply.get("body") : reply;
+        return check.path("ready").asBoolean() && check.path("lossless").asBoolean();
+    }
+
+    private void followAdvice(Node member, Status status) {
+        JsonNode group = status.group();
+        String advice = String.join("\n", group.path("reasons").findValuesAsText("mend")) + "\n"
+                + group.path("waiting").asText();
+        recordOutput(member, "advice", group.path("reasons") + " " + group.path("waiting"));
+        ADVICE.matcher(advice)
+                .results()
+                .filter(match -> !match.group(2).contains("--override")
+                        && !match.group(2).contains("--accept-loss"))
+                .findFirst()
+                .ifPresent(
+                        match -> type(match.group(1) == null ? member : cluster.node(match.group(1)), match.group(2)));
+    }
+
+    @Override
+    public void close() throws IOException {
+        workers.close();
+    }
+}
