@@ -32,6 +32,8 @@ static const char *append(const char *number) {
     static int file = -1;
     if (file < 0) file = open("records", O_WRONLY | O_CREAT | O_APPEND, 0666);
     const char *error = store(file, number);
+    /* The next record would send the whole cached page again, and so restore what the server has lost. */
+    if (!error && (errno = posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED))) error = strerror(errno);
     if (error && file >= 0) {
         close(file);
         file = -1;
