@@ -82,7 +82,7 @@ final class DemoPair {
         sfo.awaitMirrors(active, other(active), LIMIT);
         boolean away = active.equals("b");
         if (away) {
-            sfo.awaitDone(active, LIMIT, "undo", Lab.GROUP, "--dry-run");
+            sfo.awaitUndoPossible(active, LIMIT);
         }
         say.accept("Appliance " + active + " is active, and standby " + other(active) + " is up to date."
                 + (away ? " Next: undo" : ""));

@@ -133,7 +133,7 @@ final class DemoScript {
         sfo.await("b", "b replicates to a", LIMIT, status -> Sfo.replicating(status, "PRIMARY"));
         sfo.await("a", "a is up to date", LIMIT, status -> Sfo.replicating(status, "SECONDARY"));
         say.accept("appliance a is up to date after " + since(on) + " ms");
-        sfo.awaitDone("b", LIMIT, "undo", Lab.GROUP, "--dry-run");
+        sfo.awaitUndoPossible("b", LIMIT);
         say.accept("appliance a is ready for failback after " + since(on) + " ms");
     }
 

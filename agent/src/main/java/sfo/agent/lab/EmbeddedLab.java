@@ -100,11 +100,6 @@ public final class EmbeddedLab implements WebLab {
         return folder.path();
     }
 
-    /** Power, cables, and who answers on the wire. */
-    public World world() {
-        return world;
-    }
-
     @Override
     public String nic() {
         return "eth0";
@@ -124,8 +119,7 @@ public final class EmbeddedLab implements WebLab {
         killAgent(appliance);
     }
 
-    @Override
-    public synchronized void startAgent(String appliance) throws IOException {
+    private void startAgent(String appliance) throws IOException {
         if (agentRuns(appliance)) {
             throw new IllegalStateException("the agent of " + appliance + " is already running");
         }
@@ -136,8 +130,7 @@ public final class EmbeddedLab implements WebLab {
         agents.put(appliance, agent);
     }
 
-    @Override
-    public synchronized void killAgent(String appliance) throws IOException {
+    private void killAgent(String appliance) throws IOException {
         Process agent = agents.get(appliance);
         if (agent == null) {
             throw new IllegalStateException("the agent of " + appliance + " was never started");

@@ -31,7 +31,7 @@ public final class EmbeddedWriter extends RecordWriter {
     }
 
     @Override
-    byte[] readAll() throws IOException {
+    protected byte[] readAll() throws IOException {
         return handle.readAll();
     }
 

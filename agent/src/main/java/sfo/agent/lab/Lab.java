@@ -49,12 +49,6 @@ public interface Lab extends AutoCloseable {
     /** Cuts its power: returns when no process, mount or NIC of it is left. Only its disks remain. */
     void cutPower(String appliance) throws IOException;
 
-    /** Kills the agent alone (kill -9); what it serves goes on. */
-    void killAgent(String appliance) throws IOException;
-
-    /** Starts the agent of an appliance that has power and none. */
-    void startAgent(String appliance) throws IOException;
-
     /** Whether the agent's process runs. */
     boolean agentRuns(String appliance);
 

@@ -15,7 +15,6 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import sfo.agent.tls.Keys;
 import sfo.ops.api.Call;
@@ -79,17 +78,9 @@ public final class NamespaceLab implements WebLab {
      * @param keep leaves the folder there when it is closed
      */
     public static NamespaceLab make(boolean keep) throws IOException {
-        return make(keep, APPLIANCES);
+        return make(keep, APPLIANCES, Keys::make);
     }
 
-    /** Of these appliances, of which {@code w} only votes. */
-    public static NamespaceLab of(List<String> appliances) throws IOException {
-        return make(false, appliances);
-    }
-
-    private static NamespaceLab make(boolean keep, List<String> all) throws IOException {
-        return make(keep, all, Keys::make);
-    }
     /** Writes the keys and certificates of some appliances to a directory. */
     public interface KeySource {
         void write(Path directory, List<String> appliances) throws IOException;
@@ -192,18 +183,12 @@ public final class NamespaceLab implements WebLab {
     @Override
     public synchronized void powerOn(String appliance) throws IOException {
         boot(appliance);
-        startAgent(appliance);
+        AgentFiles files = files(appliance);
+        List<String> agent = programs.agent(Programs.AGENT, files.settings(), files.temporary());
+        agents.put(appliance, Programs.start(sandbox(appliance).inside(agent), Map.of(), log(appliance)));
     }
 
-    /** Gives each appliance a copy of /etc at its next boot, so that the accounts that it creates are its own. */
-    public void separateEtc() throws IOException {
-        for (String appliance : all) {
-            Path copy = files(appliance).home().resolve("own-etc");
-            network.need(List.of("cp", "-a", "--one-file-system", "/etc", copy.toString()), "");
-        }
-    }
-
-    /** Switches an appliance on, and leaves its agent to {@link #startAgent}. */
+    /** Switches an appliance on, without its agent. A directory {@code own-etc} in its home replaces /etc. */
     public synchronized void boot(String appliance) throws IOException {
         AgentFiles files = files(appliance);
         Sandbox before = appliances.get(appliance);
@@ -239,168 +224,14 @@ public final class NamespaceLab implements WebLab {
     }
 
     @Override
-    public void startAgent(String appliance) throws IOException {
-        startAgent(appliance, new String[0]);
-    }
-
-    /** @param properties of its JVM, such as {@code sfo.crash=after-act:open.fo0} */
-    public void startAgent(String appliance, String... properties) throws IOException {
-        startAgent(appliance, Map.of(), properties);
-    }
-
-    /** @param environment of the agent, and so of all that it starts */
-    public synchronized void startAgent(String appliance, Map<String, String> environment, String... properties)
-            throws IOException {
-        start(appliance, agent(appliance, properties), environment);
-    }
-
-    /** Starts the agent of another build, through that build's {@code bin/sfo}. */
-    public synchronized void startAgent(String appliance, Path launcher) throws IOException {
-        String settings = files(appliance).settings().toString();
-        Map<String, String> environment = Map.of(
-                "JAVA_HOME",
-                System.getProperty("java.home"),
-                "SFO_JAVA_OPTS",
-                "-Djava.io.tmpdir=" + files(appliance).temporary());
-        start(appliance, List.of(launcher.toString(), "agent", "--config", settings), environment);
-    }
-
-    private void start(String appliance, List<String> argv, Map<String, String> environment) throws IOException {
-        if (agentRuns(appliance)) {
-            throw new IllegalStateException("the agent of " + appliance + " is already running");
-        }
-        agents.put(appliance, Programs.start(sandbox(appliance).inside(argv), environment, log(appliance)));
-    }
-
-    /** What starts an appliance's agent, on whatever has its folder. */
-    public List<String> agent(String appliance, String... properties) {
-        AgentFiles files = files(appliance);
-        return programs.agent(Programs.AGENT, files.settings(), files.temporary(), properties);
-    }
-
-    @Override
-    public synchronized void killAgent(String appliance) throws IOException {
-        Process nsenter = agents.get(appliance);
-        if (nsenter == null) {
-            throw new IllegalStateException("the agent of " + appliance + " was never started");
-        }
-        try {
-            // it may not have begun its child yet
-            long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
-            do {
-                nsenter.children().forEach(ProcessHandle::destroyForcibly);
-                if (System.nanoTime() > deadline) {
-                    throw new IOException(
-                            "the agent of " + appliance + " (child of process " + nsenter.pid() + ") cannot be killed");
-                }
-            } while (!nsenter.waitFor(20, TimeUnit.MILLISECONDS));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while the agent of " + appliance + " was being killed", e);
-        }
-    }
-
-    @Override
     public synchronized boolean agentRuns(String appliance) {
         Process agent = agents.get(appliance);
         return agent != null && agent.isAlive();
     }
 
-    /**
-     * Nothing that an appliance says gets beyond its ports of the switch, and nothing gets out of them; its cables have
-     * carrier, and a capture sees what it says.
-     */
-    public synchronized void isolate(String appliance) throws IOException {
-        isolateAfter(appliance, "ether type arp");
-        network.need(List.of("nft", "add", "element", "bridge", "isolated", "cut", "{ 0 }"), "");
-    }
-
-    /**
-     * The same as soon as it sends such a frame: the switch's kernel does it, before anybody can answer.
-     *
-     * @param frame in the words of nft
-     */
-    public synchronized void isolateAfter(String appliance, String frame) throws IOException {
-        // every frame has the mark 0: with it in the set, all are cut
-        network.need(
-                List.of("nft", "-f", "-"), """
-                table bridge isolated {
-                  set cut {
-                    type mark
-                    flags dynamic
-                    size 2
-                  }
-                  chain in {
-                    type filter hook prerouting priority -300; policy accept;
-                    iifname { "p0APPLIANCE", "p1APPLIANCE" } meta mark @cut drop
-                    iifname "p0APPLIANCE" FRAME add @cut { meta mark }
-                  }
-                  chain out {
-                    type filter hook postrouting priority 300; policy accept;
-                    oifname { "p0APPLIANCE", "p1APPLIANCE" } meta mark @cut drop
-                  }
-                }
-                """.replace("APPLIANCE", appliance).replace("FRAME", frame));
-    }
-
-    /** It hears all, and is heard by all, again. */
-    public synchronized void join() throws IOException {
-        network.need(List.of("nft", "delete", "table", "bridge", "isolated"), "");
-    }
-
-    /**
-     * Pulls its cables, and stops its processes where they are; but not its storage daemons: the appliances share one
-     * kernel, whose writing of dirty pages would wait for a file of a stopped one, whichever appliance has it mounted.
-     */
-    public synchronized void freeze(String appliance) throws IOException {
-        unplug(appliance);
-        signal(appliance, "-STOP");
-    }
-
-    /** They go on, and the cables are in again. */
-    public synchronized void thaw(String appliance) throws IOException {
-        signal(appliance, "-CONT");
-        Process nsenter = agents.get(appliance);
-        if (nsenter != null && nsenter.isAlive()) {
-            // it stops itself when its child is stopped
-            Sandbox.resume(nsenter.pid());
-        }
-        plug(appliance);
-    }
-
-    /** Pulls all cables of an appliance that has power. */
-    public synchronized void unplug(String appliance) throws IOException {
-        network.ip("link set p0" + appliance + " down\nlink set p1" + appliance + " down\n");
-    }
-
     /** Creates the appliance's NIC on the clients' network again, after it was deleted. */
     public synchronized void addClientNic(String appliance) throws IOException {
         plug(appliance, sandbox(appliance), Map.of("eth0", at(appliance).host() + "/24"));
-    }
-
-    /** Puts them in again. */
-    public synchronized void plug(String appliance) throws IOException {
-        network.ip("link set p0" + appliance + " up\nlink set p1" + appliance + " up\n");
-    }
-
-    private void signal(String appliance, String signal) throws IOException {
-        List<String> argv = new ArrayList<>(List.of("kill", signal));
-        for (String line : sandbox(appliance)
-                .need(List.of("ps", "-e", "-o", "pid=,comm="), "")
-                .lines()
-                .toList()) {
-            String[] process = line.strip().split(" +", 2);
-            if (!process[0].equals("1") && !process[1].startsWith("qemu-storage")) {
-                argv.add(process[0]);
-            }
-        }
-        // ps itself is gone
-        sandbox(appliance).run(Duration.ofSeconds(20), argv, "");
-    }
-
-    /** An appliance that has or had power, to run commands in. */
-    public synchronized List<String> inside(String appliance, List<String> argv) {
-        return sandbox(appliance).inside(argv);
     }
 
     public synchronized Sandbox sandbox(String appliance) {
@@ -410,11 +241,6 @@ public final class NamespaceLab implements WebLab {
             throw new IllegalStateException("appliance " + appliance + " was never powered on");
         }
         return sandbox;
-    }
-
-    /** Begins to record frames on all ports of the switch; {@code filter} in tcpdump's words. */
-    public Capture capture(String filter) throws IOException {
-        return Capture.start(network, filter);
     }
 
     @Override
@@ -488,40 +314,19 @@ public final class NamespaceLab implements WebLab {
         return nfsClient("n", "records", pace);
     }
 
-    /** A client, not yet at work, that keeps one new file of that export open all the time. */
-    public Workload nfsClient(String export, String file) throws IOException {
-        return nfsClient(export, file, RecordWriter.PACE);
-    }
-
     /** @param pace from the beginning of one record to that of the next */
     public Workload nfsClient(String export, String file, Duration pace) throws IOException {
         Path files = Files.createDirectories(folder.resolve("client").resolve(export + "-" + file));
         return new NfsHandle(client, "nfs://" + ADDRESS + "/" + export + "/" + file, files, pace);
     }
 
-    /**
-     * A client, not yet at work, that uses that disk all the time.
-     *
-     * @param flushes whether a write counts only once it was flushed; else as soon as the disk has said that it has it
-     */
-    public Workload iscsiClient(String iqn, int lun, boolean flushes) throws IOException {
-        return iscsiClient(iqn, lun, flushes, RecordWriter.PACE);
+    public Sandbox client() {
+        return client;
     }
 
-    /** @param pace from the beginning of one record to that of the next */
-    public Workload iscsiClient(String iqn, int lun, boolean flushes, Duration pace) throws IOException {
-        Path files = Files.createDirectories(folder.resolve("client").resolve("disk-" + lun));
-        return new IscsiHandle(client, "iscsi://" + ADDRESS + "/" + iqn + "/" + lun, files, flushes, pace);
-    }
-
-    /** A command of the machine that has the switches, {@code br0} and {@code br1}; what it starts ends with the lab. */
+    /** The command line that runs a program on the switch. What it starts ends with the lab. */
     public List<String> atSwitch(List<String> argv) {
         return network.inside(argv);
-    }
-
-    /** A command of the clients' machine, with the network that it has. */
-    public List<String> atClient(List<String> argv) {
-        return client.inside(argv);
     }
 
     @Override

@@ -25,7 +25,7 @@ final class NfsHandle extends QemuHandle {
     }
 
     @Override
-    byte[] readAll() throws IOException {
+    protected byte[] readAll() throws IOException {
         return copied(List.of("nfs-cp", url));
     }
 }

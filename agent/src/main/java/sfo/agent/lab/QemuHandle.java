@@ -20,7 +20,7 @@ import sfo.ops.exec.Exec;
  * A standard client that keeps a file or LUN open across the power cut: one {@code qemu-io} process, controlled through
  * its standard input. Its library reconnects automatically, as a kernel mount does.
  */
-abstract class QemuHandle extends RecordWriter {
+public abstract class QemuHandle extends RecordWriter {
     private static final String PROMPT = "qemu-io> ";
     private static final Pattern DUMP = Pattern.compile("(?m)^(?:qemu-io> )*[0-9a-f]+:  ((?:[0-9a-f]{2} )+)");
 
@@ -36,7 +36,7 @@ abstract class QemuHandle extends RecordWriter {
     private final boolean flushes;
     private @Nullable Process process;
 
-    QemuHandle(String name, Sandbox client, String url, Path files, boolean flushes, Duration pace) {
+    protected QemuHandle(String name, Sandbox client, String url, Path files, boolean flushes, Duration pace) {
         super(name, pace);
         this.client = client;
         this.url = url;
@@ -127,7 +127,7 @@ abstract class QemuHandle extends RecordWriter {
     }
 
     /** By a command that has {@code copy} as its last word. */
-    final byte[] copied(List<String> command) throws IOException {
+    protected final byte[] copied(List<String> command) throws IOException {
         Path copy = files.resolve("records");
         List<String> argv = new ArrayList<>(command);
         argv.add(copy.toString());

@@ -14,7 +14,7 @@ import java.util.concurrent.locks.LockSupport;
  * does the record count as acknowledged: if a server dies between write and flush, NFSv3 requires the client to resend
  * the data (the write verifier has changed), and not every standard client library does so.
  */
-abstract class RecordWriter implements Workload {
+public abstract class RecordWriter implements Workload {
     static final Duration PACE = Duration.ofMillis(10);
 
     private final String name;
@@ -42,7 +42,7 @@ abstract class RecordWriter implements Workload {
     abstract byte[] read(long offset, int length) throws IOException;
 
     /** The whole file, by another client than this one. */
-    abstract byte[] readAll() throws IOException;
+    protected abstract byte[] readAll() throws IOException;
 
     @Override
     public final String name() {

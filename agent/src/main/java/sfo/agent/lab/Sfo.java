@@ -35,8 +35,9 @@ public final class Sfo {
         return output.out();
     }
 
-    /** Types it again until it ends with 0. @throws IOException with what it said last, when the limit is over */
-    public void awaitDone(String appliance, Duration limit, String... words) throws IOException {
+    /** Waits until a dry run of the undo passes. */
+    public void awaitUndoPossible(String appliance, Duration limit) throws IOException {
+        String[] words = {"undo", Lab.GROUP, "--dry-run"};
         long deadline = System.nanoTime() + limit.toNanos();
         while (System.nanoTime() < deadline) {
             long asked = System.nanoTime();
@@ -49,32 +50,6 @@ public final class Sfo {
         if (!last.ok()) {
             throw new IOException(failure(appliance, last, words), new TimeoutException());
         }
-    }
-
-    /** Waits until {@code sfo check} finds nothing against a failover except that too few voters would remain. */
-    public void awaitReadyWithoutMajority(String standby, Duration limit) throws IOException {
-        long deadline = System.nanoTime() + limit.toNanos();
-        while (true) {
-            long asked = System.nanoTime();
-            Exec.Output check = ask(standby, "check", Lab.GROUP, "--json");
-            if (lacksOnlyMajority(Json.MAPPER.readTree(check.out()))) {
-                return;
-            }
-            if (System.nanoTime() > deadline) {
-                throw new IOException(failure(standby, check, "check"), new TimeoutException());
-            }
-            pause(asked, "sfo check");
-        }
-    }
-
-    /** Whether NO-MAJORITY is the only finding in this answer that is more than a warning. */
-    public static boolean lacksOnlyMajority(JsonNode answer) {
-        return answer.findParents("weight").stream()
-                .filter(reason -> !reason.path("weight").asText().equals("WARNS"))
-                .map(reason -> reason.path("code").asText())
-                .distinct()
-                .toList()
-                .equals(List.of("NO-MAJORITY"));
     }
 
     private String failure(String appliance, Exec.Output output, String... words) throws IOException {
@@ -160,21 +135,6 @@ public final class Sfo {
             }
         }
         return MissingNode.getInstance();
-    }
-
-    /** The lab's group, without volumes, once both agents are up; its home is a, which serves it. */
-    public void createGroup(Duration limit) throws IOException {
-        for (String appliance : Lab.APPLIANCES) {
-            await(appliance, "both agents are up", limit, Sfo::allUp);
-        }
-        String nic = lab.nic();
-        // A member that is still loading classes on a busy machine can miss the deadline, and nothing is changed then.
-        awaitDone(
-                "a",
-                limit,
-                ("group create " + Lab.GROUP + " --member a --member b --home a --nic a=" + nic + " --nic b=" + nic
-                                + " --address " + Lab.ADDRESS + "/24 --gateway 10.77.0.254 -y")
-                        .split(" "));
     }
 
     /** Until one has all of the lab's volumes, and the other everything that it writes. */

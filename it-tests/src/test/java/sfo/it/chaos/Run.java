@@ -7,10 +7,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import sfo.agent.lab.Capture;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Status;
+import sfo.it.cluster.host.Capture;
 
 /** Plays episodes on a cluster, and leaves the history, the capture and the agents' logs in a directory. */
 final class Run implements AutoCloseable {

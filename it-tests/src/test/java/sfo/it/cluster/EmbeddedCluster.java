@@ -15,7 +15,6 @@ import sfo.agent.lab.EmbeddedWriter;
 import sfo.agent.lab.LabDirectory;
 import sfo.agent.lab.Programs;
 import sfo.agent.lab.Workload;
-import sfo.it.harness.CachedKeys;
 import sfo.it.harness.CrashRound;
 import sfo.it.harness.Faults;
 import sfo.it.harness.Reply;

@@ -13,7 +13,6 @@ import java.util.TreeMap;
 import sfo.agent.lab.AgentFiles;
 import sfo.agent.lab.HostDump;
 import sfo.agent.lab.Programs;
-import sfo.it.harness.Cable;
 import sfo.it.harness.Faults;
 import sfo.ops.embedded.World;
 

@@ -3,6 +3,7 @@ package sfo.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,7 +12,7 @@ import sfo.agent.demo.Machine;
 import sfo.agent.lab.NamespaceLab;
 import sfo.agent.lab.Programs;
 import sfo.agent.lab.Workload;
-import sfo.it.harness.CachedKeys;
+import sfo.it.cluster.client.IscsiWriter;
 import sfo.protocol.model.IscsiTarget;
 
 /** Real servers on the demo's switch, with each appliance in namespaces. The machine back end replaces the members. */
@@ -54,7 +55,7 @@ public class NamespaceCluster extends Cluster {
     }
 
     public final Shell client() {
-        return lab::atClient;
+        return lab.client()::inside;
     }
     /** The interval between two writes of a workload. */
     protected Duration pace() {
@@ -74,7 +75,9 @@ public class NamespaceCluster extends Cluster {
     }
     /** @param flushes whether a write counts only after a flush */
     public final Workload iscsiWriter(String target, int lun, boolean flushes) {
-        return Unchecked.get(() -> lab.iscsiClient(IscsiTarget.iqn(spec.groupName(), target), lun, flushes, pace()));
+        Path files = Unchecked.get(() -> Files.createDirectories(folder().resolve("client/" + target + "-" + lun)));
+        String url = "iscsi://" + ADDRESS + "/" + IscsiTarget.iqn(spec.groupName(), target) + "/" + lun;
+        return new IscsiWriter(lab.client(), url, files, flushes, pace());
     }
 
     @Override

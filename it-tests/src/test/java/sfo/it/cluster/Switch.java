@@ -3,8 +3,8 @@ package sfo.it.cluster;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import sfo.agent.lab.Capture;
 import sfo.agent.lab.NamespaceLab;
+import sfo.it.cluster.host.Capture;
 import sfo.it.harness.Faults;
 
 /**
@@ -115,7 +115,7 @@ public final class Switch implements Network, Shell {
     }
     /** Starts recording the frames of all ports that match a tcpdump filter. */
     public Capture capture(String filter) {
-        return Unchecked.get(() -> lab.capture(filter));
+        return Unchecked.get(() -> Capture.start(this, filter));
     }
 
     @Override

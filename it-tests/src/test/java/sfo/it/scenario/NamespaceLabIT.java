@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Capture;
 import sfo.agent.lab.HostDump;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.Shell;
+import sfo.it.cluster.host.Capture;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 

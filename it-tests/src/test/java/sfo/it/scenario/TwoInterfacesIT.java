@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import sfo.agent.lab.Capture;
 import sfo.agent.lab.HostDump;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.host.Capture;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 

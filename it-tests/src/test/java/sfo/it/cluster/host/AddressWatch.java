@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import sfo.agent.lab.Capture;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 

@@ -1,4 +1,4 @@
-package sfo.it.harness;
+package sfo.it.cluster;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** The way to one port of an agent. Cut, it has no connection left and takes none, as if nobody listened. */
-public final class Cable implements AutoCloseable {
+final class Cable implements AutoCloseable {
     private final InetSocketAddress from;
     private final InetSocketAddress to;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
@@ -25,12 +25,12 @@ public final class Cable implements AutoCloseable {
      * @param from where others reach it
      * @param to where the agent listens
      */
-    public Cable(InetSocketAddress from, InetSocketAddress to) {
+    Cable(InetSocketAddress from, InetSocketAddress to) {
         this.from = from;
         this.to = to;
     }
 
-    public synchronized void plug() {
+    synchronized void plug() {
         if (listener.isPresent()) {
             return;
         }
@@ -45,7 +45,7 @@ public final class Cable implements AutoCloseable {
         }
     }
 
-    public synchronized void unplug() {
+    synchronized void unplug() {
         listener.ifPresent(Cable::shut);
         listener = Optional.empty();
         // the port is free when nobody waits on it any more

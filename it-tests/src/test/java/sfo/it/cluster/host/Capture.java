@@ -1,4 +1,4 @@
-package sfo.agent.lab;
+package sfo.it.cluster.host;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import sfo.it.cluster.Shell;
 
 /**
  * Captures frames on all ports of the switch, including ports that are added or removed during the capture. Each frame
@@ -23,11 +24,11 @@ public final class Capture implements AutoCloseable {
         this.process = process;
     }
 
-    static Capture start(Sandbox network, String filter) throws IOException {
+    public static Capture start(Shell network, String filter) throws IOException {
         // Each frame takes a whole snapshot length in the buffer. With the defaults, only eight would fit.
         List<String> argv =
                 List.of("tcpdump", "-iany", "-neltt", "--immediate-mode", "-s1600", "-B16384", "-Zroot", filter);
-        Process process = new ProcessBuilder(network.inside(argv)).start();
+        Process process = new ProcessBuilder(network.command(argv)).start();
         Capture capture = new Capture(process);
         capture.read(process.inputReader(StandardCharsets.UTF_8), false);
         capture.read(new BufferedReader(new InputStreamReader(process.getErrorStream(), StandardCharsets.UTF_8)), true);

@@ -1,4 +1,4 @@
-package sfo.it.harness;
+package sfo.it.cluster;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,14 +14,14 @@ import java.util.Set;
 import sfo.agent.tls.Keys;
 
 /** Generates each set of appliance keys once per JVM. Generating RSA keys takes about as long as starting an agent. */
-public final class CachedKeys {
+final class CachedKeys {
     private record KeyFile(Path name, String content, Set<PosixFilePermission> permissions) {}
 
     private static final Map<List<String>, List<KeyFile>> CACHE = new HashMap<>();
 
     private CachedKeys() {}
 
-    public static synchronized void write(Path directory, List<String> appliances) {
+    static synchronized void write(Path directory, List<String> appliances) {
         try {
             List<KeyFile> cached = CACHE.get(appliances);
             if (cached == null) {
