@@ -195,14 +195,15 @@ public final class Operator {
                         isRolledBack(saga) && seenSagas.add(saga.path("id").asText()))
                 .toList();
     }
-    /** A takeover that succeeded ends as UNDONE too, once the group has left. All of its steps have run, without errors. */
+    /** A successful takeover also ends as UNDONE once the group has left, but it ran every step and opened. */
     private static boolean isRolledBack(JsonNode saga) {
         return saga.path("kind").asText().matches("failover|handover|move")
                 && saga.path("state").asText().equals("UNDONE")
-                && saga.path("steps")
-                        .valueStream()
-                        .anyMatch(step -> step.path("state").asText().equals("waiting")
-                                || !step.path("detail").asText().isEmpty());
+                && (saga.path("steps").findValuesAsText("state").contains("waiting")
+                        || saga.path("steps")
+                                .valueStream()
+                                .anyMatch(step -> step.path("id").asText().startsWith("open.")
+                                        && !step.path("detail").asText().isEmpty()));
     }
 
     private void requireAgent() {
