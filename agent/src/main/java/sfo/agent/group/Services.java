@@ -67,6 +67,8 @@ public final class Services extends AbstractBehavior<Services.Command> {
 
     private record Load(Key key, AutoService service) implements Command {}
 
+    private record LoadedForRun(Loaded loaded, RunNow run) implements Command {}
+
     private record Look() implements Command {}
 
     /**
@@ -138,7 +140,11 @@ public final class Services extends AbstractBehavior<Services.Command> {
                 .onMessage(Load.class, this::load)
                 .onMessage(Loaded.class, this::loaded)
                 .onMessage(Look.class, look -> startDue())
-                .onMessage(RunNow.class, this::runNow)
+                .onMessage(RunNow.class, this::loadAndRun)
+                .onMessage(LoadedForRun.class, c -> {
+                    loaded(c.loaded());
+                    return runNow(c.run());
+                })
                 .onMessage(Ended.class, this::ended)
                 .onMessage(Show.class, this::show)
                 .build();
@@ -246,6 +252,18 @@ public final class Services extends AbstractBehavior<Services.Command> {
         known.put(key, Known.of(k.service(), begun, true));
         var unused = runner.run(group, k.service(), begun)
                 .thenAccept(end -> self.tell(new Ended(key, k.service(), end.history(), end.taken())));
+    }
+
+    /** The history of a service that was just created or taken over may not have been read yet. */
+    private Behavior<Command> loadAndRun(RunNow c) {
+        Key key = new Key(c.group(), c.name());
+        Known unread = known.get(key);
+        if (unread == null || isLoaded(key)) {
+            return runNow(c);
+        }
+        var unused = runner.history(c.group(), unread.service())
+                .thenAccept(read -> self.tell(new LoadedForRun(new Loaded(key, unread.service(), read), c)));
+        return this;
     }
 
     private Behavior<Command> runNow(RunNow c) {

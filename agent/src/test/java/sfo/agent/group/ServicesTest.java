@@ -196,6 +196,15 @@ class ServicesTest {
     }
 
     @Test
+    void aRunThatIsRequestedBeforeTheHistoryWasReadSucceeds() {
+        ActorRef<Services.Command> a = agent("a");
+        a.tell(serving(service("s", "tank", "0 13 * * *")));
+
+        assertThat(run(a, "s").join().exit()).isEqualTo(ExitCode.DONE);
+        assertThat(outcome("s")).containsExactly(Outcome.DONE);
+    }
+
+    @Test
     void twoOperatorsNeverRunTwoOnOneVolume() {
         ActorRef<Services.Command> a = agent("a");
         a.tell(serving(service("s", "tank", "0 13 * * *"), service("t", "tank", "0 13 * * *")));
