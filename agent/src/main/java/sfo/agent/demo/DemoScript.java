@@ -21,7 +21,7 @@ import sfo.agent.lab.Workload;
  */
 final class DemoScript {
     private static final Duration LIMIT = Duration.ofSeconds(60);
-    /** Generous: two JVMs on a machine that may do much else. */
+    /** Allows for two JVMs starting on a busy machine. */
     private static final Duration START = Duration.ofMinutes(3);
 
     private static final Duration RUN = Duration.ofSeconds(2);
@@ -32,7 +32,8 @@ final class DemoScript {
     private final Sfo sfo;
     private final List<Workload> clients = new ArrayList<>();
 
-    /** @param say told what happens, as it happens */
+    /**
+     * @param say receives progress messages */
     DemoScript(Lab lab, String mode, Consumer<String> say) {
         this.lab = lab;
         this.mode = mode;
@@ -137,7 +138,7 @@ final class DemoScript {
         say.accept("appliance a is ready for failback after " + since(on) + " ms");
     }
 
-    /** By client, from {@code begin} to the end of its first good I/O. */
+    /** For each client, the milliseconds from {@code begin} to the end of its first successful I/O. */
     private Map<String, Long> firstGood(long begin) throws IOException {
         Map<String, Long> millis = new LinkedHashMap<>();
         for (Workload client : clients) {
@@ -175,7 +176,7 @@ final class DemoScript {
         long begin = System.nanoTime();
         say.accept(appliance + "# sfo " + String.join(" ", words));
         String said = sfo.must(appliance, words);
-        // a step's line may come again with each piece of news
+        // Progress updates can repeat a step's line.
         said.lines()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty())
@@ -184,7 +185,7 @@ final class DemoScript {
         say.accept("    done in " + since(begin) + " ms");
     }
 
-    /** Of the client that has its file open all the time. */
+    /** The value of the first client, which keeps its file open. */
     private static long first(Map<String, Long> byClient) {
         return byClient.values().iterator().next();
     }

@@ -30,7 +30,6 @@ public record Figures(
         @JsonProperty("undo_clients") Map<String, Long> undoClients,
         @JsonProperty("differences") List<String> differences) {
 
-    /** Whether the demo showed what it promises. */
     @JsonIgnore
     public boolean good() {
         return lostWrites == 0 && acknowledgedWrites > 0 && checkpointEqual;

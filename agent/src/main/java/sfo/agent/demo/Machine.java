@@ -17,7 +17,7 @@ import sfo.ops.packages.Apt;
 public final class Machine {
     private static final Exec EXEC = new Exec();
 
-    /** Debian's names of what agents and clients of such a lab run. */
+    /** The Debian packages that the lab's agents and clients need. */
     static final List<String> PACKAGES = List.of(
             "iproute2",
             "util-linux",
@@ -39,7 +39,7 @@ public final class Machine {
 
     private Machine() {}
 
-    /** Why appliances can't be made of namespaces here, whatever is installed; empty if they can. */
+    /** Why this machine cannot run appliances in namespaces, even with all packages installed; empty if it can. */
     public static Optional<String> noNamespaces() {
         if (!System.getProperty("os.name", "").equals("Linux")) {
             return Optional.of("this is " + System.getProperty("os.name") + ", not Linux");
@@ -82,7 +82,7 @@ public final class Machine {
         }
     }
 
-    /** Installs them, after saying so. */
+    /** Announces and installs the packages. */
     static void install(List<String> packages, Consumer<String> say) throws IOException {
         List<String> argv = new ArrayList<>(List.of(
                 "env",

@@ -21,7 +21,7 @@ public final class Tethered {
         try {
             System.in.transferTo(java.io.OutputStream.nullOutputStream());
         } catch (IOException e) {
-            // a broken pipe is an end, too
+            // A broken pipe also means that the lab has ended.
             Runtime.getRuntime().halt(137);
         }
         Runtime.getRuntime().halt(137);

@@ -40,12 +40,14 @@ public record AgentFiles(String appliance, Path home, Path run) {
         Files.writeString(settings(), line, StandardOpenOption.APPEND);
     }
 
-    /** @param world the embedded adapters' folder, if they are to be used */
+    /**
+     * @param world the directory of the embedded adapters; empty for the real ones */
     public void write(At self, String peer, At other, Path keys, Optional<Path> world) throws IOException {
         write(self, Map.of(peer, other), "", keys, world);
     }
 
-    /** @param witness which of all only votes; empty if none does */
+    /**
+     * @param witness the name of the witness appliance; empty if there is none */
     public void write(At self, Map<String, At> peers, String witness, Path keys, Optional<Path> world)
             throws IOException {
         Files.createDirectories(temporary());
@@ -62,7 +64,7 @@ public record AgentFiles(String appliance, Path home, Path run) {
                                     peer.getKey().equals(witness));
                 })
                 .collect(Collectors.joining(",\n    "));
-        // a power cut of a lab ends processes, and a device of the kernel would live on
+        // kernel-nbd is off: a simulated power cut only kills processes, so a kernel NBD device would survive it.
         String text = """
                 sfo {
                   appliance = %s

@@ -38,11 +38,8 @@ public final class EmbeddedLab implements WebLab {
         this.world = World.at(folder.resolve("world"));
     }
 
-    /**
-     * Makes the world, and each appliance's keys and settings; no appliance has power yet.
-     *
-     * @param keep leaves the folder there when it is closed
-     */
+    /** Creates the simulated world and each appliance's keys and settings. No appliance has power yet.
+     * @param keep whether to keep the directory when the lab is closed */
     public static EmbeddedLab make(boolean keep) throws IOException {
         LabDirectory folder = LabDirectory.make(keep);
         try {

@@ -23,7 +23,7 @@ import sfo.protocol.json.Json;
 
 /** Dumps the state of a host using the host's own tools, and compares two dumps item by item. */
 public final class HostDump {
-    /** Members of {@code ip -j} that count or number things, and so differ without a difference. */
+    /** Counters and indexes in the output of {@code ip -j}, which change without a configuration change. */
     private static final Set<String> COUNTED = Set.of(
             "ifindex",
             "link_index",
@@ -52,11 +52,8 @@ public final class HostDump {
 
     private HostDump() {}
 
-    /**
-     * Of an appliance in namespaces: networks, packet filters, mounts, loop devices, processes, settings of interfaces.
-     *
-     * @param home the appliance's folder: loop devices are the machine's, and only those on files in it are its own
-     */
+    /** Dumps an appliance in namespaces: networks, packet filters, mounts, loop devices, processes and interface settings.
+     * @param home the appliance's directory. Loop devices are global, so only those backed by files in it are included */
     public static NavigableMap<String, NavigableSet<String>> of(Sandbox host, Path home) throws IOException {
         NavigableMap<String, NavigableSet<String>> dump = new TreeMap<>();
         List<String> namespaces = new ArrayList<>();
@@ -71,9 +68,9 @@ public final class HostDump {
         mounts = new TreeSet<>(mounts.stream()
                 .map(m -> NAMESPACE.matcher(m).replaceAll("NUMBER"))
                 .toList());
-        // ip makes this one for the first namespace of a boot, whoever asks for it, and never takes it away
+        // ip creates this mount with the first named namespace, and never removes it.
         mounts.removeIf(mount -> mount.startsWith("/run/netns "));
-        // each boot copies the machine's, and so what others mounted there meanwhile for a while
+        // Each boot copies this machine's mounts, including the temporary ones of other programs.
         mounts.removeIf(mount -> isPassing(mount) && !mount.startsWith(home.getParent() + "/"));
         dump.put("mounts", mounts);
         NavigableSet<String> loops = lines(host.need(List.of("losetup", "-n", "-O", "BACK-FILE"), ""));
@@ -86,19 +83,19 @@ public final class HostDump {
         return dump;
     }
 
-    /** Those who were given a folder of their own for temporary files see what others have in the common one. */
+    /** Also checks /tmp, which other programs use even if this JVM has another temporary directory. */
     private static boolean isPassing(String mount) {
         return mount.startsWith("/tmp/") || mount.startsWith(System.getProperty("java.io.tmpdir") + "/");
     }
 
-    /** ps (4.0.2) takes the age of a process that began within this hundredth of a second for 4123168608 seconds. */
+    /** ps 4.0.2 reports an age of 4123168608 seconds for a process that started less than 10 ms ago. */
     private record Running(int parent, long seconds, String name) {
         boolean lasts() {
             return seconds >= 5 && seconds <= Integer.MAX_VALUE;
         }
     }
 
-    /** The names of those that last: what an agent has started to ask or to set something hangs below the agent, for a moment. */
+    /** The names of long-running processes. The agent's short-lived commands are left out. */
     private static Collection<String> processes(Sandbox host) throws IOException {
         Map<Integer, Running> all = new HashMap<>();
         for (String line : host.need(List.of("ps", "-e", "-o", "pid=,ppid=,etimes=,comm="), "")
@@ -116,7 +113,7 @@ public final class HostDump {
                 .toList();
     }
 
-    /** As daemons are; whoever came in from outside, as the agent did, has a parent that is not seen here. */
+    /** True for daemons. The agent entered the namespace from outside, so its parent is not visible. */
     private static boolean isBelowInit(int process, Map<Integer, Running> all) {
         int above = process;
         while (above > 1 && all.containsKey(above)) {
@@ -164,7 +161,7 @@ public final class HostDump {
         return node;
     }
 
-    /** One that is there several times says so: each is something that may be left behind. */
+    /** A repeated line includes its count, so that a leaked duplicate shows as a difference. */
     private static NavigableSet<String> lines(String text) {
         Map<String, Integer> times = new TreeMap<>();
         text.lines()
@@ -175,7 +172,7 @@ public final class HostDump {
         return lines;
     }
 
-    /** Of an embedded appliance: its files, but for the content of volumes. */
+    /** Dumps an embedded appliance: its files, except the content of volumes. */
     public static NavigableMap<String, NavigableSet<String>> ofFolder(Path root) throws IOException {
         NavigableMap<String, NavigableSet<String>> dump = new TreeMap<>();
         List<Path> all;
@@ -198,7 +195,7 @@ public final class HostDump {
         return dump;
     }
 
-    /** Each item that only one of them has. Empty if they are equal. */
+    /** The items that are in only one of the dumps. */
     public static List<String> differences(
             NavigableMap<String, NavigableSet<String>> before, NavigableMap<String, NavigableSet<String>> after) {
         List<String> differences = new ArrayList<>();

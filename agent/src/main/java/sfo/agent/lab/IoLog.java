@@ -38,12 +38,12 @@ public final class IoLog {
         return List.copyOf(errors.tailMap(nanos).values());
     }
 
-    /** The end of the latest good I/O. */
+    /** The end of the latest successful I/O. */
     public synchronized OptionalLong last() {
         return good.isEmpty() ? OptionalLong.empty() : OptionalLong.of(good.get(good.size() - 1));
     }
 
-    /** The end of the first good I/O after {@code nanos}; empty if there was none yet. */
+    /** The end of the first successful I/O after {@code nanos}; empty if there was none yet. */
     public synchronized OptionalLong firstAfter(long nanos) {
         return good.stream()
                 .mapToLong(Long::longValue)
@@ -51,7 +51,7 @@ public final class IoLog {
                 .findFirst();
     }
 
-    /** Waits for one. @return whether there is one */
+    /** Waits for a successful I/O after {@code nanos}. Returns false on a timeout. */
     public synchronized boolean awaitAfter(long nanos, Duration limit) throws InterruptedException {
         long deadline = System.nanoTime() + limit.toNanos();
         while (good.isEmpty() || good.get(good.size() - 1) - nanos <= 0) {
@@ -64,7 +64,7 @@ public final class IoLog {
         return true;
     }
 
-    /** The longest time between two good I/Os that follow one another, the second of which ended after {@code from}. */
+    /** The longest interval between two consecutive successful I/Os that ended after {@code from}. */
     public synchronized Duration longestGap(long from) {
         if (good.size() < 2 || firstAfter(from).isEmpty()) {
             throw new IllegalStateException("no gap can be measured: the client completed too few I/O operations");

@@ -20,10 +20,10 @@ public interface Lab extends AutoCloseable {
     String GROUP = "demo";
     String ADDRESS = "10.77.0.100";
 
-    /** Below it all that it writes. */
+    /** The directory that holds all of the lab's files. */
     Path folder();
 
-    /** Closes it also when this process is told to end. */
+    /** Closes the lab when the JVM shuts down. */
     default void closeAtExit() {
         Runtime.getRuntime().addShutdownHook(new Thread(this::close, "lab-close"));
     }
@@ -31,7 +31,7 @@ public interface Lab extends AutoCloseable {
     /** The NIC of each appliance that a group may use. */
     String nic();
 
-    /** What an operator types on {@code a} so that it serves the group: a mirrored volume, exported by NFS and by SMB. */
+    /** The commands that create the group on {@code a}, with a mirrored volume shared over NFS and SMB. */
     default List<List<String>> served() {
         return Stream.of(
                         "group create %1$s --member a --member b --home a --nic a=%2$s --nic b=%2$s --address %3$s/24"
@@ -43,34 +43,31 @@ public interface Lab extends AutoCloseable {
                 .toList();
     }
 
-    /** Switches an appliance on, and starts its agent; what it had on disk before is there. Returns before the agent serves. */
+    /** Powers an appliance on with its existing disks, and starts its agent. Does not wait for the agent. */
     void powerOn(String appliance) throws IOException;
 
-    /** Cuts its power: returns when no process, mount or NIC of it is left. Only its disks remain. */
+    /** Returns when the appliance's processes, mounts and NICs are gone. Only its disks remain. */
     void cutPower(String appliance) throws IOException;
 
-    /** Whether the agent's process runs. */
     boolean agentRuns(String appliance);
 
-    /** Runs the product's own client, {@code sfo words…}, on an appliance. @throws IOException if it does not end in time */
+    /** Runs the {@code sfo} client on an appliance.
+     * @throws IOException on a timeout */
     Exec.Output sfo(String appliance, Duration limit, List<String> words) throws IOException;
 
-    /** The control socket of its agent, as this process reaches it; nobody answers there while it has no power. */
+    /** The agent's control socket, as a path that this process can open while the appliance has power. */
     Path socket(String appliance);
 
-    /** Clients of the group's shares, not yet at work. */
+    /** Clients of the group's shares, not yet started. */
     List<Workload> clients() throws IOException;
 
-    /**
-     * What is true of an appliance's host, asked without the product: by section, lines that do not change by themselves
-     * (no counters, times, or process ids).
-     */
+    /** The host's state by section, read without the product. Counters, times and process IDs are left out. */
     NavigableMap<String, NavigableSet<String>> dump(String appliance) throws IOException;
 
     /** Where an appliance's agent writes its log. */
     Path log(String appliance);
 
-    /** Idempotent. What could not be removed is said on standard error. */
+    /** Idempotent. Reports on standard error what it could not remove. */
     @Override
     void close();
 }

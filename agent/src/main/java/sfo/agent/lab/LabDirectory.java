@@ -32,7 +32,7 @@ public final class LabDirectory implements AutoCloseable {
         this.keep = keep;
     }
 
-    /** Removes what dead labs left, and makes a new folder; {@code keep} leaves it there when the lab is closed. */
+    /** Removes the leftovers of killed labs, and creates a directory. With {@code keep}, it survives {@link #close}. */
     public static LabDirectory make(boolean keep) throws IOException {
         Path parent = Path.of(System.getProperty("java.io.tmpdir", "/tmp")).toRealPath();
         removeStale(parent);
@@ -49,7 +49,7 @@ public final class LabDirectory implements AutoCloseable {
         return path.resolve(name);
     }
 
-    /** From now on this process is ended with the lab. */
+    /** Registers a process to be killed when the lab closes. */
     public void owns(ProcessHandle process) throws IOException {
         Files.writeString(
                 path.resolve(PROCESSES),
@@ -66,7 +66,7 @@ public final class LabDirectory implements AutoCloseable {
         return process.pid() + " " + start;
     }
 
-    /** The process that a line of ours names, if it still is that one. */
+    /** The process that a recorded line identifies; empty if it has exited or its ID was reused. */
     private static Optional<ProcessHandle> alive(String line) {
         String pid = line.strip().split(" ", 2)[0];
         if (!pid.matches("\\d{1,18}")) {
@@ -98,7 +98,7 @@ public final class LabDirectory implements AutoCloseable {
         }
     }
 
-    /** Ends the processes that belong to it, and removes it. */
+    /** Kills the lab's processes and removes the directory. */
     @Override
     public void close() {
         try {
@@ -106,7 +106,7 @@ public final class LabDirectory implements AutoCloseable {
                 alive(line).ifPresent(LabDirectory::end);
             }
             if (keep) {
-                // without an owner it is nobody's to remove
+                // Later labs do not remove a directory that has no owner file.
                 Files.deleteIfExists(path.resolve(OWNER));
             } else {
                 removeWhileClientsEnd();
@@ -116,7 +116,7 @@ public final class LabDirectory implements AutoCloseable {
         }
     }
 
-    /** One that was interrupted in the middle of a request may make one more file. */
+    /** Retries, because a client that was interrupted during a request may create one more file. */
     private void removeWhileClientsEnd() throws IOException {
         for (int left = 20; ; left--) {
             try {
@@ -137,7 +137,7 @@ public final class LabDirectory implements AutoCloseable {
         }
         List<Path> all;
         try (Stream<Path> walk = Files.walk(path)) {
-            // the owner last: a removal that is cut off is taken up by the next lab
+            // Delete the owner file last, so that the next lab can finish an interrupted removal.
             all = walk.sorted(Comparator.reverseOrder())
                     .filter(p -> !p.equals(path) && !p.equals(path.resolve(OWNER)))
                     .toList();

@@ -23,17 +23,13 @@ import sfo.ops.exec.Exec;
 import sfo.ops.network.Namespace;
 import sfo.protocol.model.Cidr;
 
-/**
- * A lab on the real adapters, with appliances in namespaces. Requires root. A switch has two bridges: front
- * (10.77.0.0/24) and storage (10.78.0.0/24). The bridges' own addresses, .254, are the witnesses. The appliances are
- * .11, .12 and so on in both networks, and the client is .50. An appliance named w runs an agent that only votes.
- */
+/** A lab on the real adapters, with appliances in namespaces. Requires root. A switch has two bridges: front (10.77.0.0/24) and storage (10.78.0.0/24). The bridges' own addresses, .254, are the ping targets. The appliances are .11, .12 and so on in both networks, and the client is .50. An appliance named w runs an agent that only votes. */
 public final class NamespaceLab implements WebLab {
     public static final String WITNESS = "w";
 
     private static final String LOOPBACK = "127.0.0.1";
 
-    /** Folders of the machine that daemons write to: each appliance has its own in their place. */
+    /** Directories that daemons write to. Each appliance gets private ones. */
     private static final List<String> OWN = List.of(
             "/var/lib/samba",
             "/var/lib/nfs",
@@ -72,11 +68,8 @@ public final class NamespaceLab implements WebLab {
         Files.createDirectories(folder.resolve("client"));
     }
 
-    /**
-     * Makes the network, the client and each appliance's keys and settings; no appliance has power yet.
-     *
-     * @param keep leaves the folder there when it is closed
-     */
+    /** Creates the network, the client and each appliance's keys and settings. No appliance has power yet.
+     * @param keep whether to keep the directory when the lab is closed */
     public static NamespaceLab make(boolean keep) throws IOException {
         return make(keep, APPLIANCES, Keys::make);
     }
@@ -85,7 +78,8 @@ public final class NamespaceLab implements WebLab {
     public interface KeySource {
         void write(Path directory, List<String> appliances) throws IOException;
     }
-    /** @param all the appliances, of which {@code w} only votes */
+    /**
+     * @param all the appliances' names; {@code w} is a witness */
     public static NamespaceLab make(boolean keep, List<String> all, KeySource keys) throws IOException {
         LabDirectory folder = LabDirectory.make(keep);
         try {
@@ -103,10 +97,7 @@ public final class NamespaceLab implements WebLab {
         }
     }
 
-    /**
-     * Another path on each appliance of each lab: the loop devices of all of them are the machine's, and are told from one
-     * another by the path of the file below them alone.
-     */
+    /** Unique to each appliance and lab, because loop devices are global and are identified only by their backing file's path. */
     private Path run(String appliance) {
         String lab = String.valueOf(folder.path().getFileName());
         return Path.of("/run", "sfo-" + lab.substring(Math.max(0, lab.length() - 6)) + "-" + appliance);
@@ -128,7 +119,7 @@ public final class NamespaceLab implements WebLab {
         return new AgentFiles(appliance, folder.resolve(appliance), run(appliance));
     }
 
-    /** The machine's name server is out of reach: without these, whoever looks up a name waits for it. */
+    /** Provides local name resolution. This machine's name server is unreachable, so lookups would otherwise time out slowly. */
     private List<String> names() throws IOException {
         Path hosts = folder.resolve("hosts");
         StringBuilder known = new StringBuilder("127.0.0.1 localhost\n10.77.0.50 client\n");
@@ -139,11 +130,12 @@ public final class NamespaceLab implements WebLab {
         return List.of(hosts + ":/etc/hosts", resolver + ":/etc/resolv.conf");
     }
 
-    /** A cable per NIC, from a port of the switch. */
+    /** Connects each NIC to a port of the switch. */
     private void plug(String name, Sandbox to, Map<String, String> addresses) throws IOException {
         StringBuilder there = new StringBuilder();
         StringBuilder here = new StringBuilder();
-        // no other has their addresses: they are there at once, and a host looks the same a moment after its boot
+        // Skip duplicate address detection: the addresses are unique, and a host's state must be stable right after its
+        // boot.
         List<String> sure = new ArrayList<>(List.of("sysctl", "-q", "-w"));
         addresses.forEach((nic, address) -> {
             sure.add("net.ipv6.conf." + nic + ".accept_dad=0");
@@ -153,7 +145,7 @@ public final class NamespaceLab implements WebLab {
                     .append(port)
                     .append(" type veth peer name ")
                     .append(nic);
-            // the same after each boot, as a NIC's is
+            // The MAC address is the same after each boot, like that of a real NIC.
             int host = Integer.parseInt(address.substring(address.lastIndexOf('.') + 1, address.indexOf('/')));
             there.append(String.format(" address 02:5f:00:00:%02x:%02x", Integer.parseInt(number), host));
             there.append(" netns ").append(to.pid()).append('\n');
@@ -214,11 +206,11 @@ public final class NamespaceLab implements WebLab {
 
     @Override
     public synchronized void cutPower(String appliance) throws IOException {
-        // first the wire: no dying kernel says goodbye to its peers for an appliance without power
+        // Disconnect first. Otherwise the kernel would close the TCP connections, which a real power cut does not.
         network.ip("link set p0" + appliance + " down\nlink set p1" + appliance + " down\n");
         sandbox(appliance).cutPower();
         for (String port : List.of("p0" + appliance, "p1" + appliance)) {
-            // fails where the kernel was faster
+            // Fails if the kernel has already removed the port.
             network.run(Duration.ofSeconds(5), List.of("ip", "link", "del", port), "");
         }
     }
@@ -250,7 +242,7 @@ public final class NamespaceLab implements WebLab {
 
     @Override
     public Path socket(String appliance) {
-        // what is below /run there is its own
+        // The appliance has a private /run.
         Path root = Path.of("/proc", String.valueOf(sandbox(appliance).pid()), "root");
         return root.resolve(Path.of("/").relativize(files(appliance).socket()));
     }
@@ -314,7 +306,8 @@ public final class NamespaceLab implements WebLab {
         return nfsClient("n", "records", pace);
     }
 
-    /** @param pace from the beginning of one record to that of the next */
+    /**
+     * @param pace the interval between the starts of two writes */
     public Workload nfsClient(String export, String file, Duration pace) throws IOException {
         Path files = Files.createDirectories(folder.resolve("client").resolve(export + "-" + file));
         return new NfsHandle(client, "nfs://" + ADDRESS + "/" + export + "/" + file, files, pace);

@@ -33,12 +33,12 @@ final class NewConnections implements Workload {
     private static final Duration LIMIT = Duration.ofSeconds(2);
     private static final int AT_ONCE = 3;
 
-    /** The words of a client. */
+    /** The command lines of a client program. */
     private interface Words {
-        /** Puts the local file, then prints what is there under that name. */
+        /** Uploads the local file, then prints the uploaded copy. */
         List<List<String>> putAndGet(Path local, String name);
 
-        /** Gets all of them into the local folder, under the same names. */
+        /** Downloads the files into a local directory, under the same names. */
         List<List<String>> getAll(List<String> names, Path into);
     }
 

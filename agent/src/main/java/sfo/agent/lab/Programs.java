@@ -25,7 +25,7 @@ public final class Programs {
         this.options = options;
     }
 
-    /** Writes the options that all of them share into a file of that folder, so that command lines stay short. */
+    /** Writes the common JVM options to a file in the directory, so that command lines stay short. */
     public static Programs in(Path folder) throws IOException {
         Path file = folder.resolve("java-options");
         Files.write(file, options());
@@ -33,7 +33,7 @@ public final class Programs {
     }
 
     private static List<String> options() {
-        // several process namespaces share the folder of performance data, and so its file names
+        // No performance data: its files are named by process ID, which is not unique across PID namespaces.
         List<String> lines = new ArrayList<>(
                 List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xshare:auto"));
         if (Runtime.version().feature() >= 24) {
@@ -43,7 +43,7 @@ public final class Programs {
         return lines;
     }
 
-    /** Of a packaged build as the launcher has it, so that the archive of classes fits; otherwise what runs this class. */
+    /** The launcher's class path in a packaged build, so that the class archive matches; otherwise that of this JVM. */
     public static String classPath() {
         Path own = Path.of(URI.create(Programs.class
                 .getProtectionDomain()
@@ -63,7 +63,7 @@ public final class Programs {
         }
         return Arrays.stream(System.getProperty("java.class.path").split(java.io.File.pathSeparator, -1))
                 .map(entry -> Path.of(entry).toAbsolutePath())
-                // of the launcher: what makes keys
+                // These libraries are only for generating keys.
                 .filter(entry -> !entry.resolveSibling("").endsWith("lib/keys"))
                 .map(Path::toString)
                 .collect(Collectors.joining(java.io.File.pathSeparator));
@@ -74,7 +74,7 @@ public final class Programs {
         return name.substring("agent-".length(), name.length() - ".jar".length());
     }
 
-    /** Whether programs, or what they write, lie below that folder of the machine. */
+    /** Whether the directory contains files that the programs need. */
     boolean needs(Path below) {
         return options.startsWith(below)
                 || Path.of(System.getProperty("java.home")).startsWith(below)
@@ -93,7 +93,7 @@ public final class Programs {
     }
 
     public List<String> agent(String main, Path settings, Path temporary, String... properties) {
-        // the launcher's own
+        // The same options as in the launcher.
         List<String> more = new ArrayList<>(List.of(
                 "-Xms26m",
                 "-Xmn6m",
@@ -113,11 +113,8 @@ public final class Programs {
         return java(more, main, List.of("--config", settings.toString()));
     }
 
-    /**
-     * The JVM's flags for what {@code sfo-archive} made, if it did: beside the agent's classes.
-     *
-     * @param name {@code sfo.jsa} for the agent, {@code client.jsa} for the client
-     */
+    /** The JVM flags that use a class archive, if {@code sfo-archive} has created it beside the agent's classes.
+     * @param name {@code sfo.jsa} for the agent, {@code client.jsa} for the client */
     public static List<String> archive(String name) {
         return Arrays.stream(classPath().split(java.io.File.pathSeparator, -1))
                 .map(entry -> Path.of(entry).resolveSibling(name))
@@ -136,7 +133,7 @@ public final class Programs {
     public List<String> client(Path socket, List<String> words) {
         List<String> all = new ArrayList<>(List.of("--socket", socket.toString()));
         all.addAll(words);
-        // as the launcher has it: one small jar, and an archive of its own
+        // As in the launcher, the client uses one small jar and its own class archive.
         List<String> own = new ArrayList<>(List.of("-Xint", "-XX:+UseTransparentHugePages", "-Xmx32m"));
         own.addAll(archive("client.jsa"));
         Arrays.stream(classPath().split(java.io.File.pathSeparator, -1))

@@ -24,10 +24,7 @@ public abstract class QemuHandle extends RecordWriter {
     private static final String PROMPT = "qemu-io> ";
     private static final Pattern DUMP = Pattern.compile("(?m)^(?:qemu-io> )*[0-9a-f]+:  ((?:[0-9a-f]{2} )+)");
 
-    /**
-     * As kernel clients wait (timeo): libnfs waits for ever for the answer to a request that a server took, and died with,
-     * if no one that comes after it knows of the connection.
-     */
+    /** Like a kernel client's timeo. libnfs would wait forever if a server died with a request pending and its successor did not reset the connection. */
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final Sandbox client;
@@ -100,7 +97,7 @@ public abstract class QemuHandle extends RecordWriter {
         return answer(running);
     }
 
-    /** What it says up to its prompt, which it prints, and flushes, before it reads the next command. */
+    /** Reads the output up to the prompt, which qemu-io flushes before it reads the next command. */
     private String answer(Process running) throws IOException {
         CompletableFuture<Void> givenUp = CompletableFuture.runAsync(
                 () -> end(running), CompletableFuture.delayedExecutor(PATIENCE.toSeconds(), TimeUnit.SECONDS));
@@ -126,7 +123,7 @@ public abstract class QemuHandle extends RecordWriter {
         process.destroyForcibly();
     }
 
-    /** By a command that has {@code copy} as its last word. */
+    /** Runs the command with a local file as its last argument, and returns that file's content. */
     protected final byte[] copied(List<String> command) throws IOException {
         Path copy = files.resolve("records");
         List<String> argv = new ArrayList<>(command);

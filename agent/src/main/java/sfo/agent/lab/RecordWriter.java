@@ -25,7 +25,8 @@ public abstract class RecordWriter implements Workload {
     private final long pace;
     private volatile boolean stopping;
 
-    /** @param pace from the beginning of one record to that of the next */
+    /**
+     * @param pace the interval between the starts of two writes */
     RecordWriter(String name, Duration pace) {
         this.name = name;
         this.pace = pace.toNanos();
@@ -33,15 +34,15 @@ public abstract class RecordWriter implements Workload {
         thread.setDaemon(true);
     }
 
-    /** Before the first record. */
+    /** Called before the first write. */
     abstract void open() throws IOException;
 
-    /** Returns when the server said that it is on disk. */
+    /** Returns when the server has acknowledged the record as durable. */
     abstract void write(long offset, byte[] record) throws IOException;
 
     abstract byte[] read(long offset, int length) throws IOException;
 
-    /** The whole file, by another client than this one. */
+    /** Reads the whole file through a separate client. */
     protected abstract byte[] readAll() throws IOException;
 
     @Override

@@ -35,7 +35,8 @@ public final class Sandbox {
         this.init = init;
     }
 
-    /** @param binds {@code FOLDER:TARGET}, folders that it has in place of the machine's own */
+    /**
+     * @param binds bind mounts, each as {@code SOURCE:TARGET} */
     static Sandbox start(String name, List<String> binds, Path log, LabDirectory lab) throws IOException {
         List<String> argv =
                 new ArrayList<>(List.of("unshare", "--mount", "--uts", "--ipc", "--net", "--pid", "--fork"));
@@ -93,7 +94,7 @@ public final class Sandbox {
         }
     }
 
-    /** Of its process 1, as this machine counts. */
+    /** The ID of the sandbox's process 1, as seen from outside. */
     public long pid() {
         return init.pid();
     }
@@ -102,7 +103,7 @@ public final class Sandbox {
         return init.isAlive();
     }
 
-    /** The words to run {@code argv} as one of its own processes. */
+    /** The command line that runs {@code argv} in the sandbox. */
     public List<String> inside(List<String> argv) {
         List<String> all = new ArrayList<>(
                 List.of("nsenter", "-t", String.valueOf(pid()), "-m", "-u", "-i", "-n", "-p", "--wd=/", "--"));
@@ -110,7 +111,7 @@ public final class Sandbox {
         return all;
     }
 
-    /** Runs to the end inside, whatever the exit code. */
+    /** Runs a program in the sandbox, whatever its exit code. */
     Exec.Output run(Duration limit, List<String> argv, String stdin) throws IOException {
         try {
             return EXEC.run(Call.within(limit), inside(argv), stdin);
@@ -119,7 +120,8 @@ public final class Sandbox {
         }
     }
 
-    /** Runs to the end inside. @throws IOException unless it ends with 0 */
+    /** Runs a program in the sandbox.
+     * @throws IOException unless it exits with 0 */
     String need(List<String> argv, String stdin) throws IOException {
         try {
             return EXEC.need(Call.within(Duration.ofSeconds(20)), inside(argv), stdin);
@@ -128,7 +130,7 @@ public final class Sandbox {
         }
     }
 
-    /** {@code ip} in its network with the machine's own process ids, so that NICs can be moved to other sandboxes. */
+    /** Runs {@code ip} in the network namespace only, so that it can move NICs to other sandboxes by their process IDs. */
     void ip(String batch) throws IOException {
         try {
             EXEC.need(

@@ -26,7 +26,8 @@ public final class Sfo {
         this.lab = lab;
     }
 
-    /** @throws IOException with what it said, and the end of the agent's log, unless it ends with 0 */
+    /**
+     * @throws IOException if the command fails; the message has its output and the end of the agent's log */
     public String must(String appliance, String... words) throws IOException {
         Exec.Output output = type(appliance, List.of(words));
         if (!output.ok()) {
@@ -57,7 +58,7 @@ public final class Sfo {
                 + (output.out() + output.err()).strip() + "\n" + endOfLog(appliance);
     }
 
-    /** Longer where an answer takes long: a slow machine would do nothing else but answer. */
+    /** Pauses longer after a slow reply, so that polling does not overload a slow machine. */
     private static void pause(long asked, String what) throws IOException {
         long took = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - asked);
         try {
@@ -79,7 +80,7 @@ public final class Sfo {
         }
     }
 
-    /** What is asked again and again is asked without a client's process, which would keep the machine busy. */
+    /** Uses the socket directly, because starting a client process for each poll is expensive. */
     private Exec.Output ask(String appliance, String... words) {
         return ControlSocket.ask(lab.socket(appliance), LIMIT, List.of(words));
     }
@@ -100,7 +101,8 @@ public final class Sfo {
         }
     }
 
-    /** Asks for the status until it is as wanted. @throws IOException with the last one, when the limit is over */
+    /** Polls the status until it is as wanted.
+     * @throws IOException on a timeout, with the last status */
     public void await(String appliance, String what, Duration limit, Predicate<JsonNode> wanted) throws IOException {
         long deadline = System.nanoTime() + limit.toNanos();
         long asked = System.nanoTime();
@@ -121,7 +123,7 @@ public final class Sfo {
         }
     }
 
-    /** Both members are up, as this one sees it. */
+    /** Whether the status shows both members as up. */
     public static boolean allUp(JsonNode status) {
         List<String> states = status.path("members").findValuesAsText("state");
         return states.size() == Lab.APPLIANCES.size() && states.stream().allMatch("up"::equals);
@@ -137,13 +139,13 @@ public final class Sfo {
         return MissingNode.getInstance();
     }
 
-    /** Until one has all of the lab's volumes, and the other everything that it writes. */
+    /** Waits until every volume replicates from the primary to the secondary. */
     public void awaitMirrors(String primary, String secondary, Duration limit) throws IOException {
         await(primary, primary + " serves and mirrors", limit, s -> replicating(s, "PRIMARY"));
         await(secondary, secondary + " is up to date", limit, s -> replicating(s, "SECONDARY"));
     }
 
-    /** Every mirror of the lab's group is replicating, and this side has that role. */
+    /** Whether every mirror of the lab's group is replicating, with this appliance in the given role. */
     public static boolean replicating(JsonNode status, String role) {
         List<JsonNode> mirrors = new ArrayList<>();
         group(status).path("mirrors").forEach(mirrors::add);

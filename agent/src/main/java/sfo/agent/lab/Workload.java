@@ -5,15 +5,16 @@ import java.util.List;
 
 /** A running client. It reads and writes at a set pace, and records which writes were acknowledged and when. */
 public interface Workload extends AutoCloseable {
-    /** What kind of client, in a few words. */
+    /** A short description of the client. */
     String name();
 
-    /** Returns after the first good I/O. @throws IOException if none succeeds within 30 s */
+    /** Returns after the first successful I/O.
+     * @throws IOException if none succeeds within 30 s */
     void start() throws IOException;
 
     IoLog log();
 
-    /** Ends the work; the last acknowledgement is counted when it returns. */
+    /** Stops writing. Returns after the last acknowledgement has been counted. */
     void stop();
 
     /** After {@link #stop}: reads everything that was acknowledged once more, as a new client. */
@@ -23,8 +24,7 @@ public interface Workload extends AutoCloseable {
     void close();
 
     /**
-     * @param acknowledged how many writes the server said to have on disk
-     * @param lost those that are not there as they were written, described
-     */
+     * @param acknowledged the number of writes that the server acknowledged as durable
+     * @param lost a description of each such write that is missing or damaged */
     record Verdict(long acknowledged, List<String> lost) {}
 }
