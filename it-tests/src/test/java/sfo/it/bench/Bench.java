@@ -18,7 +18,7 @@ import sfo.it.cluster.Need;
 import sfo.it.cluster.Shell;
 import sfo.protocol.json.Json;
 
-/** Measures the product as its users meet it: whole commands, real clients, an agent that idles. */
+/** Measures the product from outside: complete commands, real clients and an idle agent. */
 @Command(
         name = "bench",
         description = "Runs the demo several times, then an idle pair; prints medians beside their limits.",

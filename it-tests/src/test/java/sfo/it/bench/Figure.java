@@ -3,13 +3,10 @@ package sfo.it.bench;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 
-/**
- * One thing that was measured several times.
- *
- * @param unit of the runs and the limit
- * @param runs in the order in which they were measured
- * @param limit what the median is to stay below, or a peer's that it is compared with; 0 if there is none
- */
+/** A repeated measurement.
+ * @param unit the unit of the runs and the limit
+ * @param runs the values, in the order of measurement
+ * @param limit the upper limit for the median, or a baseline to compare it with; 0 if there is none */
 public record Figure(String name, String unit, List<Double> runs, double limit) {
     @JsonProperty
     public double median() {
@@ -18,7 +15,7 @@ public record Figure(String name, String unit, List<Double> runs, double limit) 
         return sorted.size() % 2 == 1 ? sorted.get(middle) : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
     }
 
-    /** The median as a part of the limit: below 1 is within it; 0 if there is none. */
+    /** The median divided by the limit; 0 if there is no limit. */
     @JsonProperty
     public double ratio() {
         return limit == 0 ? 0 : Math.round(100 * median() / limit) / 100.0;

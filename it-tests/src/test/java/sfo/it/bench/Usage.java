@@ -9,13 +9,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import sfo.it.cluster.Node;
 
-/**
- * What processes of one name hold, as the kernel counts it.
- *
- * @param processes how many have that name
- * @param descriptors open files, sockets and pipes
- * @param residentMiB memory
- */
+/** The resource usage of one or more processes, as reported by the kernel.
+ * @param descriptors open files, sockets and pipes */
 public record Usage(int processes, int descriptors, int threads, double residentMiB) {
     public static final Usage NONE = new Usage(0, 0, 0, 0);
 
@@ -25,7 +20,7 @@ public record Usage(int processes, int descriptors, int threads, double resident
         return of(PROC.resolve(String.valueOf(pid))).orElseThrow(() -> new IllegalStateException("no process " + pid));
     }
 
-    /** Of all processes of an appliance in namespaces, by name. The agent's is {@code java}. */
+    /** The usage of a namespace appliance's processes, by name. The agent's name is {@code java}. */
     public static Map<String, Usage> ofAppliance(Node node) throws IOException {
         Path own = Files.readSymbolicLink(PROC.resolve(node.local().pid() + "/ns/pid"));
         Map<String, Usage> all = new TreeMap<>();
@@ -43,7 +38,7 @@ public record Usage(int processes, int descriptors, int threads, double resident
         return path.getFileName().toString().matches("\\d+");
     }
 
-    /** Empty if it is gone, or not in that namespace of processes. */
+    /** Empty if the process has exited or is in another PID namespace. */
     private static Optional<String> name(Path process, Path namespace) {
         try {
             return Files.readSymbolicLink(process.resolve("ns/pid")).equals(namespace)

@@ -1,4 +1,4 @@
-/** Figures beside their limits, from real runs on this machine: {@code it-tests/bin/bench}. */
+/** The benchmarks of {@code it-tests/bin/bench}. */
 @NullMarked
 package sfo.it.bench;
 

@@ -17,7 +17,7 @@ import org.junit.platform.launcher.TestPlan;
 import sfo.it.simulate.RealFaults;
 import sfo.it.simulate.RealFaults.Story;
 
-/** Counts the stories that are tagged with an invariant: those in which something breaks for real, once or more often. */
+/** Counts the faults injected by the scenarios that are tagged with an invariant. */
 public final class CountsRealFaults implements TestExecutionListener {
     private static final String INVARIANT = "I[1-8]";
 
@@ -32,22 +32,22 @@ public final class CountsRealFaults implements TestExecutionListener {
     @Override
     public void executionStarted(TestIdentifier test) {
         if (test.isTest()) {
-            Faults.taken(); // what ended between the tests is none of theirs
+            Faults.taken(); // Discard faults between tests.
         }
     }
 
     @Override
     public synchronized void executionFinished(TestIdentifier test, TestExecutionResult result) {
-        // one that was skipped or given up for want of something is none
+        // Skipped and aborted tests do not count.
         if (!test.isTest() || result.getStatus() == TestExecutionResult.Status.ABORTED) {
             return;
         }
-        // disks, commands, and what befalls hosts in namespaces, nobody counts one by one
+        // Not every kind of fault is counted individually, so assume at least one.
         int faults = Math.max(1, Faults.taken());
         String className = "";
         List<String> names = new ArrayList<>();
         Set<String> invariants = new TreeSet<>();
-        // a dynamic test has the tags of the method that made it
+        // A dynamic test inherits the tags of its factory method.
         Optional<TestIdentifier> up = Optional.of(test);
         while (up.isPresent() && className.isEmpty()) {
             up.get().getTags().stream()
@@ -71,7 +71,7 @@ public final class CountsRealFaults implements TestExecutionListener {
     @Override
     public synchronized void testPlanExecutionFinished(TestPlan finished) {
         if (!run.isEmpty()) {
-            // the tests run in their module's folder
+            // Tests run in their module's directory.
             RealFaults.at(Path.of("..").resolve(RealFaults.FILE)).write(run);
         }
     }

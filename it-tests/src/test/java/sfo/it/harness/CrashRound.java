@@ -57,10 +57,7 @@ public record CrashRound(
         return all.stream().skip(from).limit(rounds);
     }
 
-    /**
-     * Rounds from the steps of a plan, so that a new step is covered by itself: every point of every step, for either loss,
-     * or as many as are {@link #asked}. {@code -Dsfo.crash.only=LOSS,FAILOVER,RECOVERY,GIVER,AGAIN,RECEIVER,AGAIN} plays one.
-     */
+    /** Derives the rounds from a plan, so that new steps are covered automatically. They combine every crash point of every step with both losses, and {@link #asked} selects among them. {@code -Dsfo.crash.only=LOSS,FAILOVER,RECOVERY,GIVER,AGAIN,RECEIVER,AGAIN} runs a single round. */
     public static Stream<DynamicTest> tests(List<JsonNode> plan, int rounds, ThrowingConsumer<CrashRound> play) {
         List<String> only = List.of(System.getProperty("sfo.crash.only", "").split(",", -1));
         if (only.size() == 7) {
@@ -110,7 +107,7 @@ public record CrashRound(
                     throw notPlayed;
                 } catch (Exception | AssertionError e) {
                     System.out.println("not good: " + name + ": " + e.getMessage());
-                    // reports name a dynamic test by its number alone
+                    // Reports identify a dynamic test only by its number.
                     throw new AssertionError(name + ": " + e.getMessage(), e);
                 }
                 System.out.println("good: " + name);
@@ -169,7 +166,7 @@ public record CrashRound(
         return next.isEmpty() ? "" : next.get(random.nextInt(next.size()));
     }
 
-    /** Every point of every step, in any order. */
+    /** Every point of every step, in random order. */
     private static List<String> points(String prefix, List<String> steps, Random random) {
         List<String> points = new ArrayList<>();
         for (String step : steps) {

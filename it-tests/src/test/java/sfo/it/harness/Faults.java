@@ -1,6 +1,6 @@
 package sfo.it.harness;
 
-/** How many faults this thread's test has made happen so far. */
+/** Counts the faults that the current thread's test has injected. */
 public final class Faults {
     private static final ThreadLocal<Integer> SOFAR = ThreadLocal.withInitial(() -> 0);
 
@@ -11,7 +11,7 @@ public final class Faults {
         SOFAR.set(SOFAR.get() + 1);
     }
 
-    /** From here on it counts anew. */
+    /** Returns the count and resets it. */
     static int taken() {
         int all = SOFAR.get();
         SOFAR.remove();

@@ -8,10 +8,7 @@ import org.iq80.leveldb.Options;
 import org.iq80.leveldb.WriteOptions;
 import sfo.agent.journal.Journal;
 
-/**
- * Checks the journal in a folder as an agent does, and says how many events of the round before are there, without a gap; then
- * writes to it, synced as Akka does, until it is killed.
- */
+/** Checks a journal as an agent does, and prints the number of consecutive events from the previous round. Then appends events with synchronous writes, as Akka does, until it is killed. */
 public final class JournalWriter {
     private JournalWriter() {}
 

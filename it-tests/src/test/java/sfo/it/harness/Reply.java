@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.stream.StreamSupport;
 import sfo.protocol.json.Json;
 
-/** What {@code sfo} ended with, and printed. */
+/** The exit code and output of an {@code sfo} command. */
 public record Reply(int exit, String out, String err) {
     /** The result of {@code --json}: the last line. */
     public JsonNode json() {
@@ -28,7 +28,7 @@ public record Reply(int exit, String out, String err) {
         return json().path("text").asText();
     }
 
-    /** Channels of the dossier with that finding. */
+    /** The channels of the liveness report that have this finding. */
     public List<String> channels(String finding) {
         return StreamSupport.stream(
                         json().path("body").path("dossier").path("evidence").spliterator(), false)

@@ -13,10 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * The wall clock of a process, and of those that it starts, by libfaketime. Its monotonic clock stays what it is: that of a
- * machine that was switched off is never wrong.
- */
+/** Offsets the wall clock of a process and its children with libfaketime. The monotonic clock is unchanged, because only the wall clock can be wrong after a power cut. */
 public final class WallClock {
     private static final Optional<Path> LIBRARY = library();
 
@@ -26,16 +23,13 @@ public final class WallClock {
         return LIBRARY.isPresent();
     }
 
-    /** Skips the story, and says why, where there is not what it takes. */
+    /** Skips the test if libfaketime is missing. */
     public static void assumePossible() {
         assumeThat(LIBRARY).as("libfaketime (apt-get install libfaketime)").isPresent();
     }
 
-    /**
-     * Whether an agent's clock is off by an hour: by it, the others were heard a moment ago.
-     *
-     * @param members as it shows them
-     */
+    /** Whether an agent's clock is off by about an hour, judging by its timestamps of recent heartbeats.
+     * @param members the agent's member list */
     public static boolean isOff(JsonNode members) {
         return members.findValuesAsText("lastSeen").stream()
                 .filter(text -> text.startsWith("2"))
@@ -44,7 +38,7 @@ public final class WallClock {
                 .anyMatch(off -> off.compareTo(Duration.ofMinutes(50)) > 0);
     }
 
-    /** The environment of such a process; the file says by how much it is off, and is read whenever it looks. */
+    /** The environment variables for libfaketime. The file holds the offset, and is read on every clock access. */
     public static Map<String, String> of(Path offset) {
         return Map.of(
                 "LD_PRELOAD",

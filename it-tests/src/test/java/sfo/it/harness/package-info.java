@@ -1,4 +1,4 @@
-/** What the scenarios are played on: sites of agents that are processes of their own. */
+/** Utilities for the scenarios: observers, crash points and stand-ins for external systems. */
 @NullMarked
 package sfo.it.harness;
 

@@ -1,4 +1,4 @@
-/** Failovers and undos in a row, and what they leave behind: {@code it-tests/bin/soak}. */
+/** The soak test of {@code it-tests/bin/soak}: repeated failovers and undos, checked for leaks. */
 @NullMarked
 package sfo.it.soak;
 
