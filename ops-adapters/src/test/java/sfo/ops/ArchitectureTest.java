@@ -12,7 +12,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** What adapters may know. */
+/** The dependency rules of the adapters. */
 @AnalyzeClasses(packages = "sfo.ops", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
     @ArchTest
@@ -27,7 +27,7 @@ class ArchitectureTest {
             .resideInAPackage("sfo.ops.api")
             .should()
             .onlyDependOnClassesThat(resideInAnyPackage("sfo.ops.api", "sfo.protocol..", "java..", "org.jspecify..")
-                    // a host has mirrors; that interface stays with its family
+                    // A host exposes its mirrors, whose interface stays in the volume package.
                     .or(belongToAnyOf(sfo.ops.volume.Mirror.class)));
 
     @ArchTest
@@ -51,13 +51,13 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat(belongToAnyOf(ProcessBuilder.class));
 
-    /** However many targets and disks there are: they are told to the one server over its socket, and asked by our own initiator. */
+    /** Targets and LUNs are configured through the server's socket and probed by the built-in initiator. */
     @ArchTest
     static final ArchRule aTargetThatIsServedCostsNoProcess = noClasses()
             .that()
             .resideInAPackage("sfo.ops.iscsi")
             .and()
-            // a LUN's files are created once, when an operator makes the disk; modules are loaded once in a boot
+            // Exceptions: a LUN's file is created only once, and modules are loaded once per boot.
             .doNotBelongToAnyOf(sfo.ops.iscsi.AllocatedFiles.class, sfo.ops.iscsi.LioModules.class)
             .should()
             .dependOnClassesThat()

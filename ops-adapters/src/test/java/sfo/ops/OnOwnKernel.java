@@ -9,7 +9,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Changes what a kernel has but once, such as DRBD's resource r0: never on a machine that somebody needs. */
+/** Marks a test that changes global kernel state, such as the DRBD resource r0. It runs only on a disposable machine. */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("vm")

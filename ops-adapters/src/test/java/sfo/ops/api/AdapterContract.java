@@ -16,7 +16,7 @@ public abstract class AdapterContract<R extends Resource> extends Sandbox {
 
     protected abstract R resource();
 
-    /** Leaves the host somewhere in the middle of an apply, as a kill of the agent there would. */
+    /** Leaves the resource partly applied, as if the agent had been killed. */
     protected abstract void halfApply() throws Exception;
 
     /** Removes part of the applied resource without using the adapter. */

@@ -116,7 +116,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
                             && Pattern.compile("\\b" + Pattern.quote(word) + "\\b")
                                     .matcher(said)
                                     .find());
-            // on a busy machine a brief call may end before the first command
+            // On a busy machine, a short call may time out before its first command.
             assertThat(named || (failed.isEmpty() && call.left().isZero()))
                     .as("\"%s\" names the command of %s", said, failed)
                     .isTrue();

@@ -24,7 +24,7 @@ import sfo.protocol.model.ServiceRun;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AutoServices;
 
-/** Whoever may run runs, and nothing of it is left when the group is taken away. */
+/** Enabled services can run, and none keeps running after the group is released. */
 class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     private static final AutoService SCRUB = Services.of(Kind.SCRUB);
     private static final AutoService SNAP = Services.of(Kind.SNAP);
@@ -33,7 +33,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
 
     private final Folder folder = new Folder(dir, EXEC);
 
-    /** As another agent on the same host would be. */
+    /** A new instance, as after an agent restart. */
     private VolumeServices services() {
         return new VolumeServices(dir.resolve("run"), EXEC, folder);
     }
@@ -104,7 +104,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
         assertThatThrownBy(() -> another.get(20, TimeUnit.SECONDS)).hasCauseInstanceOf(TakenAway.class);
     }
 
-    /** An agent that was killed in the midst of it had shut the gate. */
+    /** An agent was killed during the revert, after it had blocked new runs. */
     @Test
     void aRepeatedRevertEndsARunningJob() throws Exception {
         CompletableFuture<String> run = begin(services());
@@ -135,7 +135,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
         assertThatThrownBy(() -> run.get(20, TimeUnit.SECONDS)).hasCauseInstanceOf(TakenAway.class);
     }
 
-    /** Under way when it returns. */
+    /** Returns once the job is running. */
     private CompletableFuture<String> begin(VolumeServices host) throws Exception {
         Services.let(host.adapter(), SCRUB);
         CompletableFuture<String> run = CompletableFuture.supplyAsync(() -> {

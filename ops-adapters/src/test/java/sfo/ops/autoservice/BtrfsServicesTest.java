@@ -89,7 +89,7 @@ class BtrfsServicesTest extends Sandbox {
         host.send(GROUP, sync, "s2", Optional.of("s1"), call());
         assertThat(copies.resolve("s1/f")).hasContent("one");
         assertThat(copies.resolve("s2/f")).hasContent("two");
-        // what a receive that was cut off leaves
+        // The leftover of an interrupted receive.
         run("btrfs", "subvolume", "create", copies.resolve("s3"));
         assertThat(host.sent(GROUP, sync, call())).containsExactlyInAnyOrder("s1", "s2");
         host.removeSent(GROUP, sync, "s1", call());
@@ -121,7 +121,7 @@ class BtrfsServicesTest extends Sandbox {
         Files.createDirectories(mount.resolve(".sfo"));
         Files.writeString(mount.resolve("luns/vm-1"), "disk");
         Files.writeString(mount.resolve(".sfo/claim"), "own");
-        // of a run that was cut off
+        // The leftover of an interrupted run.
         host.adapter().apply(Services.letting(sync, Services.of(Kind.SNAP)), call());
         host.snapshot(GROUP, Services.of(Kind.SNAP), ".sync-sync", call());
         assertThat(host.sync(GROUP, sync, call())).startsWith("1 files copied");

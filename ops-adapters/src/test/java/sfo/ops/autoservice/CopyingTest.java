@@ -24,7 +24,7 @@ import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;
 import sfo.testing.HostTest;
 
-/** Real rsync, between folders: what is copied, what stays, what goes. */
+/** Checks which files real rsync copies, keeps and deletes between local directories. */
 @HostTest
 class CopyingTest extends Sandbox {
     private static final Selection OLD = new Selection("", 30, 0);
@@ -96,7 +96,7 @@ class CopyingTest extends Sandbox {
         file("data/deep/old", "old", then);
         file("data/young", "young", Instant.now());
         file("data/large", "x".repeat(5000), then);
-        // what begins with an option, a blank or a line feed is a name like any other; of whatever script
+        // File names may look like options, or contain spaces, line breaks and non-ASCII characters.
         String odd = "-rf\0 x\0a\nb\0ü";
         EXEC.need(call(), List.of("xargs", "--null", "touch", "--date=2020-01-01", "--"), prefixed(odd));
         AutoService tier = let(Kind.TIER, "", false, OLD);

@@ -10,7 +10,7 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.Destination;
 
-/** A folder in the place of each volume, without snapshots, whose scrub takes as long as it is let. */
+/** A directory that stands in for every volume. It has no snapshots, and its scrub runs until it is stopped. */
 record Folder(Path root, Exec exec) implements Place {
     @Override
     public Path root(String group, String volume) {
@@ -93,7 +93,7 @@ record Folder(Path root, Exec exec) implements Place {
 
         @Override
         public void endScrub(Call call) {
-            // it ends with its process
+            // The scrub ends with its process.
         }
     }
 }

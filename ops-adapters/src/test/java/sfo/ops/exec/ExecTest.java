@@ -21,11 +21,11 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
-/** Commands that do their worst: nothing of them is left, and the agent goes on. */
+/** Misbehaving commands leave no process behind and do not block the agent. */
 @Timeout(60)
 @Execution(ExecutionMode.CONCURRENT)
 class ExecTest {
-    /** Writes the process id of a child of its own session, which hangs, to the file that is its first word. */
+    /** Starts a hanging child in a new session, and writes its process ID to the file named by $0. */
     private static final String FORKS =
             "setsid sh -c 'echo $$ >\"$0.new\"; mv \"$0.new\" \"$0\"; exec sleep 600' \"$0\" & ";
 
@@ -50,7 +50,7 @@ class ExecTest {
     }
 
     private void assertNothingIsLeft() throws IOException {
-        // this process stands for one that is gone
+        // child() returns the current process if the child is gone.
         assertThat(child()).isEqualTo(ProcessHandle.current());
     }
 
@@ -142,7 +142,7 @@ class ExecTest {
         assertThat(exec.run(call(), List.of("true"), much).exit()).isZero();
     }
 
-    /** While it becomes another program it has no environment to be known by. */
+    /** During an exec, a process has no readable environment to identify it by. */
     @Test
     void findsAnOrphanDuringItsExec() throws Exception {
         for (int n = 0; n < 200; n++) {
@@ -159,7 +159,7 @@ class ExecTest {
         }
     }
 
-    /** What is forked while one looks is not in what one sees. */
+    /** A scan misses the processes that are forked while it runs. */
     @Test
     void orphansThatForkMeanwhileAreEndedToo() throws Exception {
         ProcessBuilder orphan = new ProcessBuilder(

@@ -25,7 +25,7 @@ import sfo.testing.HostTest;
 import sfo.testing.Ports;
 import sfo.testing.Scripts;
 
-/** Real programs: Debian's own dummy, which switches a file, and others that break the agents' rules as some do. */
+/** Runs Debian's fence_dummy, and scripts that violate the fence agent protocol as some real agents do. */
 @Timeout(120)
 class FenceAgentsTest {
     private static final String DUMMY = "fence_dummy";
@@ -47,7 +47,7 @@ class FenceAgentsTest {
                 name -> Optional.of(folder.resolve(name)).filter(Files::exists).or(() -> Exec.find(name)));
     }
 
-    /** An agent whose standard input is in the variable {@code told}. */
+    /** A scripted fence agent whose standard input is in the variable {@code told}. */
     private FenceAgents script(Duration limit, String... lines) throws IOException {
         executable("fence_odd", "#!/bin/sh\ntold=$(cat)\n" + String.join("\n", lines) + "\n");
         return agents("fence_odd", Map.of("plug", "7"), limit);

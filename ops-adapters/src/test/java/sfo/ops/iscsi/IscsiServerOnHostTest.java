@@ -36,7 +36,7 @@ import sfo.protocol.plan.Resource.AnsweringTargets;
 import sfo.protocol.plan.Resource.IscsiServer;
 import sfo.testing.HostTest;
 
-/** The group's tgtd in a group host, with libiscsi's and QEMU's initiators on the other end of the wire. */
+/** Runs tgtd in a group's network namespace, with the initiators of libiscsi and QEMU. */
 @HostTest
 class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     private static final String ME = "iqn.2024-07.internal.example:me";
@@ -253,7 +253,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
         }
     }
 
-    /** What libiscsi's initiator says, as that CHAP user. */
+    /** Runs iscsi-inq with these CHAP credentials. */
     private Exec.Output as(String login, IscsiTarget target) throws Exception {
         return host.client("iscsi-inq", "-i", ME, url(target, 1).replace("//", "//" + login));
     }
@@ -340,7 +340,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
         return served;
     }
 
-    /** It runs with some of its targets. */
+    /** Starts the server with only its first target. */
     @Override
     protected void halfApply() throws Exception {
         adapter().apply(server(served.targets().get(0)), call());

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What is no iSCSI target, or refuses; a real one answers in {@link IscsiServerOnHostTest}. */
+/** Invalid replies and refused logins. {@link IscsiServerOnHostTest} uses a real target. */
 class IscsiTest {
     private static final String REST = "00".repeat(40);
 
@@ -78,7 +78,7 @@ class IscsiTest {
             client.getInputStream().read(new byte[512]);
             client.getOutputStream().write(reply);
         } catch (IOException closed) {
-            // the test says what it expects of the other side
+            // The test asserts only on the client's result.
             return;
         }
     }

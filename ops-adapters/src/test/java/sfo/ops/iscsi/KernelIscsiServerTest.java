@@ -26,7 +26,7 @@ import sfo.protocol.model.Lun;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IscsiServer;
 
-/** A group's targets in LIO, with libiscsi's and QEMU's initiators on the other end of the wire. */
+/** Serves a group's targets with LIO to the initiators of libiscsi and QEMU. */
 @OnOwnKernel
 class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
     private static final String ME = "iqn.2024-07.internal.example:me";
@@ -58,14 +58,14 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
         return server(host.target("vm", 1, 2), host.target("db", 2, 1));
     }
 
-    /** One target is there, and the first folder of the next. */
+    /** Creates one target, and only the top directory of the next. */
     @Override
     protected void halfApply() throws Exception {
         adapter().apply(server(host.target("vm", 1, 2)), call());
         Files.createDirectory(TARGETS.resolve(IscsiTarget.iqn("g1", "db")));
     }
 
-    /** As by targetcli. */
+    /** Changes the target as targetcli would. */
     @Override
     protected void takeAway() throws Exception {
         Path enable = TARGETS.resolve(IscsiTarget.iqn("g1", "vm")).resolve("tpgt_1/enable");
@@ -174,7 +174,7 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
         assertThat(host.processes()).isEmpty();
     }
 
-    /** Also one that has no portal yet, or has it elsewhere than ours do. */
+    /** Includes a target without a portal, and one in another portal group. */
     @ParameterizedTest
     @ValueSource(strings = {"tpgt_1/lun/lun_0", "tpgt_2"})
     void aTargetOfTheHostItselfIsNamedAndNeverTouched(String part) throws Exception {

@@ -19,7 +19,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 
 class ServedTargetTest {
-    /** As tgtd 1.0.85 says it. */
+    /** Output of tgtd 1.0.85. */
     private static final String SHOWN = """
             Target 1: iqn.2024-07.internal.simple-failover:g1:vm
                 System information:

@@ -21,7 +21,7 @@ import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.model.Volume;
 import sfo.testing.Scripts;
 
-/** On what DRBD 9.22's utilities and zfs-fuse print; the btrfs is a real one. */
+/** Uses the output of the DRBD 9.22 utilities and of zfs-fuse. */
 @Timeout(180)
 class StorageScannerTest {
     private static final String RESOURCES = """
@@ -50,7 +50,8 @@ class StorageScannerTest {
     @SuppressWarnings("NullAway.Init")
     Path folder;
 
-    /** @param cases how a shell answers, by all words of a command */
+    /**
+     * @param cases shell case branches that match the whole command line */
     private List<StorageView> found(String cases, Call call) throws IOException {
         Path script = folder.resolve("tool");
         Scripts.write(script, "#!/bin/sh\ncase \"$*\" in\n" + cases + "esac\n");
@@ -101,7 +102,7 @@ class StorageScannerTest {
     @Test
     void aHungToolDoesNotHideOtherStorage() throws Exception {
         List<StorageView> found = found("'drbdadm sh-resources') sleep 1000 ;;\n" + POOLS, call(3));
-        // which of them says so depends on how long the machine takes to end it
+        // Which command times out depends on the machine's speed.
         assertThat(of("drbd:", found).trouble())
                 .containsPattern("timed out while running .*drbdadm sh-resources|timed out.* grep drbd");
         assertThat(of("zpool:", found).found()).hasSize(1);

@@ -64,7 +64,7 @@ class SpareNicTest extends Sandbox {
         assertThat(closed.inspect(closedStep, call())).isEqualTo(before);
         assertThat(lan.clientReaches(V4)).isFalse();
         assertThat(capture.framesFrom(TestNetwork.MAC, V4, V6)).isEmpty();
-        // the routes of a NIC that was away may come in another order
+        // The routes of a restored NIC may be listed in another order.
         assertThat(sorted(lan.dump("a"))).isEqualTo(sorted(host));
     }
 

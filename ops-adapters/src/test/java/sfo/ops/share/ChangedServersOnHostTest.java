@@ -19,7 +19,7 @@ import sfo.protocol.plan.Resource.NfsServer;
 import sfo.protocol.plan.Resource.SmbServer;
 import sfo.testing.HostTest;
 
-/** A server that runs gets one share more. */
+/** Adds a share to a running server. */
 @HostTest
 class ChangedServersOnHostTest extends Sandbox {
     private final ServerHost host =
@@ -43,7 +43,7 @@ class ChangedServersOnHostTest extends Sandbox {
             return server(share(1), share(2));
         }
 
-        /** One came, and another went. */
+        /** Adds one share and removes another. */
         @Override
         protected void halfApply() throws Exception {
             adapter().apply(server(share(2)), call());

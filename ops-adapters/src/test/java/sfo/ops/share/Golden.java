@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/** Files that were read by people and found right. */
+/** Reads the files that hold the expected output of tests. */
 public final class Golden {
     private Golden() {}
 

@@ -112,7 +112,7 @@ class StartedAtBootTest {
                 .isEmpty();
     }
 
-    /** As zpool wrote it: of each pool the length of its name, and the name. */
+    /** Writes a cache file in zpool's format, in which each pool's name follows its length. */
     private void cache(String file, String... pools) throws Exception {
         StringBuilder text = new StringBuilder("\1\1\0\0\0\0\0\0\0\0\0\1");
         for (String pool : pools) {
@@ -164,7 +164,7 @@ class StartedAtBootTest {
                 .singleElement()
                 .asString()
                 .contains("pool g1.tank on /dev/sdb, which bypasses replication");
-        cache("etc/zfs/zpool.cache", "rpool"); // then it is not run
+        cache("etc/zfs/zpool.cache", "rpool"); // With a cache file, the scan service does not run.
         assertThat(ofPool("/dev/sdb")).isEmpty();
     }
 }

@@ -43,7 +43,7 @@ public final class CertificateAuthority {
                         + options);
     }
 
-    /** As an agent has it: trusts whom this authority signed. */
+    /** A TLS context like an agent's, which trusts the certificates of this authority. */
     public SSLContext context(String appliance) throws IOException, GeneralSecurityException {
         char[] password = "secret".toCharArray();
         openssl(appliance, "pkcs12 -export -inkey $0.key -in $0.crt -out $0.p12 -passout pass:secret");
@@ -62,7 +62,7 @@ public final class CertificateAuthority {
         return context;
     }
 
-    /** From now on the certificate of that appliance is one that has expired. */
+    /** Replaces the appliance's certificate with an expired one. */
     public void expire(String appliance) {
         openssl(appliance, "req -new -key $0.key -subj /CN=$0 -out $0.csr");
         openssl(appliance, "x509 -req -days 0 -in $0.csr -out $0.crt -CA ca.crt -CAkey ca.key -CAcreateserial");

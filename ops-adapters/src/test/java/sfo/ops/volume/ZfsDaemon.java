@@ -13,10 +13,7 @@ import java.util.concurrent.TimeUnit;
 import sfo.ops.Sandbox;
 import sfo.ops.volume.fs.Mounts;
 
-/**
- * A real ZFS of a host of its own: zfs-fuse in a mount namespace where its sockets, locks and caches are private, while mounts
- * below one folder are shared with the test, and those of other tests are gone. Process 1 of its namespace is killed with all else.
- */
+/** Runs zfs-fuse in namespaces, with private sockets, locks and caches. Mounts below one directory are shared with the test, and those of other tests are removed. Killing its process 1 ends all of its processes. */
 public final class ZfsDaemon {
     private static final String SCRIPT = """
             hostname "$1"
@@ -36,7 +33,8 @@ public final class ZfsDaemon {
     private final Process unshare;
     private final ProcessHandle init;
 
-    /** @param folder below which its mounts are seen by the test, and the test's by it */
+    /**
+     * @param folder the directory below which the daemon and the test share their mounts */
     public ZfsDaemon(String host, Path folder) throws Exception {
         this.folder = folder;
         if (Mounts.at(folder).isEmpty()) {
@@ -56,17 +54,17 @@ public final class ZfsDaemon {
                 && attempt(within(), "zpool", "list").ok());
     }
 
-    /** The words before a command, for it to find this daemon. */
+    /** The prefix that makes a command use this daemon. */
     public List<String> within() {
         return List.of("nsenter", "-t", String.valueOf(init.pid()), "-m", "-u", "--");
     }
 
-    /** So that no command of it ends, until it goes on. */
+    /** ZFS commands hang while the daemon is paused. */
     public void pause(boolean pause) throws Exception {
         run("kill", pause ? "-STOP" : "-CONT", init.pid());
     }
 
-    /** SIGKILL: its mounts stay as dead ones, which are taken away. */
+    /** Kills the daemon and removes its stale mounts. */
     public void kill() throws Exception {
         init.destroyForcibly();
         if (!unshare.waitFor(20, TimeUnit.SECONDS)) {

@@ -32,7 +32,7 @@ import sfo.protocol.model.Share.Protocol;
 import sfo.protocol.plan.Resource;
 import sfo.testing.HostTest;
 
-/** Settings as they are found on servers that were set up by hand over the years. */
+/** Imports configuration files like those of long-lived, manually maintained servers. */
 @Timeout(20)
 class ShareImporterTest {
     @TempDir
@@ -158,7 +158,7 @@ class ShareImporterTest {
         assertThat(why).containsKey("[global] unknown parameter \"colour\"");
     }
 
-    /** One that could not be served would keep out all others that are imported with it. */
+    /** One share that cannot be served would make the whole import fail. */
     @Test
     void everyImportedShareCanBeServed() throws Exception {
         Map<String, String> mounts = Map.of("tank", "/sfo/tank");
@@ -231,7 +231,7 @@ class ShareImporterTest {
         new Random(seed).nextBytes(bytes);
         for (String kind : List.of("/srv ", "EXPORT {")) {
             String text = kind + new String(bytes, StandardCharsets.ISO_8859_1).replace('[', ' ');
-            // a short line that begins with a path is an export as good as any
+            // Any line that begins with a path can be a valid export.
             long paths = Pattern.compile("(?m)^[\\s\\x1c-\\x1f\"]*/")
                     .matcher(text)
                     .results()

@@ -25,7 +25,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringShares;
 import sfo.protocol.plan.Resource.NfsServer;
 
-/** The kernel's NFS server in a group host, with libnfs clients on the other end of the wire. */
+/** Runs the kernel's NFS server in a group's network namespace, with libnfs clients. */
 @OnOwnKernel
 class KernelNfsServerTest extends CommandsContract<NfsServer> {
     private final ServerHost host = new ServerHost(this, "nfs-cat", "nfs-cp");
@@ -54,7 +54,7 @@ class KernelNfsServerTest extends CommandsContract<NfsServer> {
         return server(nfs("one", 1, "one"));
     }
 
-    /** A change was under way. */
+    /** Simulates an interrupted change. */
     @Override
     protected void halfApply() throws Exception {
         apply();

@@ -36,7 +36,7 @@ import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.HostTest;
 import sfo.testing.Scripts;
 
-/** The group's NFS-Ganesha in a group host, with libnfs clients on the other end of the wire. */
+/** Runs NFS-Ganesha in a group's network namespace, with libnfs clients. */
 @HostTest
 class NfsServerOnHostTest extends AdapterContract<NfsServer> {
     private final ServerHost host =
@@ -132,7 +132,8 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
             assertThat(handle.ask("read -P 7 0 4096")).contains("read 4096/4096");
             assertThat(handle.ask("write -P 8 4096 4096")).contains("wrote 4096/4096");
             assertThat(handle.ask("flush")).isEmpty();
-            // the client of before is known here: only reclaims are taken, until it came or the time is up
+            // The server knows the earlier client, so it accepts only reclaims until that client returns or the grace
+            // period ends.
             assertThat(host.client("nfs-cat", url("one/hello", 4)).err()).contains("NFS4ERR_GRACE");
             assertThat(host.client("nfs-cat", url("one/hello", 3)).out()).isEqualTo("hello from one");
         }
@@ -259,7 +260,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
         return host.nfsServer(nfs("one", 1, "one"));
     }
 
-    /** It runs without a way to ask it. */
+    /** Leaves the server running without its D-Bus connection. */
     @Override
     protected void halfApply() throws Exception {
         apply();
@@ -307,7 +308,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
         });
         new NfsServerAdapter(exec, new GroupServers(exec, dir.resolve("a"))).apply(host.nfsServer(many), call());
         new AnsweringSharesAdapter(exec).apply(new AnsweringShares(host.group, List.of(many), ADDRESS), call());
-        // it is started, its records are made durable, and it is asked, which may be again and again
+        // The commands start the server, flush its records and query it. The query may be repeated.
         assertThat(commands).as("different commands, however many exports").hasSize(3);
     }
 

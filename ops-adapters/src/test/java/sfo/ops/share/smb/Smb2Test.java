@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What is no SMB server; a real one answers in {@link SmbServerOnHostTest}. */
+/** Invalid replies. {@link SmbServerOnHostTest} uses a real server. */
 class Smb2Test {
     @ParameterizedTest
     @CsvSource({
@@ -50,7 +50,7 @@ class Smb2Test {
             client.getInputStream().read(new byte[512]);
             client.getOutputStream().write(reply);
         } catch (IOException closed) {
-            // the test says what it expects of the other side
+            // The test asserts only on the client's result.
             return;
         }
     }

@@ -33,7 +33,7 @@ import sfo.protocol.plan.Resource.AnsweringShares;
 import sfo.protocol.plan.Resource.SmbServer;
 import sfo.testing.HostTest;
 
-/** The group's Samba in a group host, with smbclient on the other end of the wire. */
+/** Runs Samba in a group's network namespace, with smbclient. */
 @HostTest
 class SmbServerOnHostTest extends AdapterContract<SmbServer> {
     private final ServerHost host = new ServerHost(this, "smbd", "smbclient", "smbcontrol", "pdbedit");
@@ -143,7 +143,7 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
         return dir.resolve("a/servers/" + host.group + "/smb");
     }
 
-    /** The process was started, and nobody noted what it loaded. */
+    /** The server has started, but its loaded configuration was not recorded. */
     @Override
     protected void halfApply() throws Exception {
         apply();
@@ -160,7 +160,7 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
     @Test
     void reapplyingKeepsTheProcessesAndRevertRemovesThem() throws Exception {
         apply();
-        // once the child that took the question whether it listens has ended: two looks are the same
+        // Wait for two equal process lists: the child that handled the readiness probe must have exited.
         AtomicReference<List<String>> look = new AtomicReference<>(List.of());
         List<String> first = Awaitility.await()
                 .pollInterval(Duration.ofMillis(300))

@@ -15,10 +15,10 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
-/** A replica on DRBD that lost its primary is promoted, and put back. It needs a kernel of its own, and a resource r0 that was equal. */
+/** Promotes a DRBD replica that has lost its primary, and reverts that. Needs its own kernel, with a resource r0 that was in sync. */
 @OnOwnKernel
 class DrbdPrimaryTest extends CommandsContract<PrimaryVolume> {
-    /** Of all tests: for DRBD, a volume that was promoted once alone has writes that its other side lacks. */
+    /** Shared by all tests, because DRBD remembers a standalone promotion as writes that the peer lacks. */
     @TempDir
     static Path records;
 
@@ -44,7 +44,7 @@ class DrbdPrimaryTest extends CommandsContract<PrimaryVolume> {
         return new PrimaryVolume(GROUP, volume, "b", claim(2, "b"));
     }
 
-    /** The record says primary, and the kernel knows nothing of it. */
+    /** The record says primary, but the DRBD resource is secondary. */
     @Override
     protected void halfApply() throws Exception {
         apply();

@@ -19,7 +19,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Volume;
 
-/** On what DRBD 8.4.11 said, by utilities 9.22, while two machines went through these states. */
+/** Uses output recorded from DRBD 8.4.11 with utilities 9.22 on two machines. */
 class DrbdStatesTest {
     private static final Instant SINCE = Instant.parse("2026-12-18T03:00:00Z");
     static final Volume VOLUME =
@@ -44,7 +44,7 @@ class DrbdStatesTest {
     private static final String SPLIT_PRIMARY =
             said("Primary", "StandAlone role:Unknown", "UpToDate", "Off", "DUnknown", 40);
 
-    /** All that differs between them; the rest is as it was said. */
+    /** The recorded output, with the fields that differ between states as parameters. */
     private static String said(
             String role, String connection, String disk, String replication, String peerDisk, int outOfSync) {
         return """

@@ -29,7 +29,7 @@ import sfo.protocol.plan.Resource.ImportedPool;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** The pool of a primary volume is imported under its claim, by a real zfs-fuse, and exported without a trace. */
+/** Imports a primary volume's pool under its claim with real zfs-fuse, and exports it without leftovers. */
 @HostTest
 @LongTest
 @Isolated
@@ -80,7 +80,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
                 .orElseThrow();
     }
 
-    /** Imported, but not where it belongs, nor with the claim on it. */
+    /** Imports the pool at the wrong mount point, without recording the claim. */
     @Override
     protected void halfApply() throws Exception {
         Files.createDirectories(point());
@@ -181,7 +181,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
         pair.a.mirror.create(GROUP, volume, call());
     }
 
-    /** What another host had last is forced, and it is said; the claim decides. */
+    /** The import of a pool that another host used last is forced and reported. The claim decides whether it is served. */
     @Test
     void aPoolOfAHostThatDiedIsForcedAndOneThatMetAHigherClaimIsNotServed() throws Exception {
         Facts before = pools.inspect(resource(), call());
@@ -221,7 +221,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
         assertThatThrownBy(() -> pair.a.mirror.format(GROUP, volume, call())).hasMessageContaining("not empty");
     }
 
-    /** I4: the other side has every acknowledged record when this one loses power, and it takes over. */
+    /** I4: after the primary loses power, the replica takes over with every acknowledged record. */
     @Test
     void acknowledgedWritesSurviveAPowerCut() throws Exception {
         PoolImport there = pair.b.withZfs();

@@ -22,7 +22,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.testing.HostTest;
 
-/** The file system of a primary volume is mounted under its claim, and taken away without a trace. */
+/** Mounts a primary volume's file system under its claim, and unmounts it without leftovers. */
 @HostTest
 class MountedVolumeTest extends CommandsContract<MountedVolume> {
     private final MirrorPair pair = new MirrorPair(this);

@@ -35,7 +35,7 @@ import sfo.testing.HostTest;
 @Execution(ExecutionMode.SAME_THREAD)
 class PoolVolumeTest extends Sandbox {
     private static final String RECORD = "a record that is told from all others ";
-    /** Runs its words; what is to be received goes no further than that, which file $0 tells, and does not end. */
+    /** Runs its arguments. A receive hangs after 8 MiB, and signals that by creating the file $0. */
     private static final String STOPS_AFTER_8_MIB = """
             [ "$2" = receive ] || exec "$@"
             { head -c 8388608; : >"$0"; sleep 100; } | "$@"
@@ -76,7 +76,7 @@ class PoolVolumeTest extends Sandbox {
         Files.writeString(dir.resolve(file), text);
     }
 
-    /** What a copy holds, mounted for a look. */
+    /** Mounts the copy and reads a file from it. */
     private String copied(String dataset, String file) throws Exception {
         zfs("zfs", "mount", "back/copies/tank");
         if (!dataset.isEmpty()) {
@@ -137,7 +137,7 @@ class PoolVolumeTest extends Sandbox {
                 .hasMessageContaining("cannot send g1.tank@s2 to back/copies/tank");
     }
 
-    /** Its process is killed in the midst of it, as by a failover or with its agent. */
+    /** The process is killed during the transfer, as by a failover or an agent crash. */
     @Test
     void anInterruptedStreamIsDiscardedAndCanBeRepeated() throws Exception {
         volume.take("s1", call());

@@ -22,7 +22,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ImportedPool;
 import sfo.testing.Scripts;
 
-/** Commands that are missing, hang, print garbage, or refuse in the words of an OpenZFS that this machine does not have. */
+/** Commands that are missing, hang, print garbage, or fail with the messages of OpenZFS, which is not installed here. */
 class StrangeZfsTest {
     private static final String NONE_IMPORTED = "'zpool list'*) ;;\n'zdb -l'*) printf '    pool_guid: 77\\n' ;;\n";
 
@@ -44,7 +44,8 @@ class StrangeZfsTest {
         return new PoolImport(zfs(cases), (g, v) -> folder.resolve("disk"));
     }
 
-    /** @param cases how a shell answers, by all words of a command; these are noted in {@code asked} */
+    /**
+     * @param cases shell case branches that match the whole command line, which is logged in {@code asked} */
     private Zfs zfs(String cases) throws IOException {
         Path script = folder.resolve("tool");
         Scripts.write(

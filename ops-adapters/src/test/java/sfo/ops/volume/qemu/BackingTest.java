@@ -19,7 +19,7 @@ import sfo.testing.HostTest;
 
 @HostTest
 class BackingTest extends Sandbox {
-    /** Past a host's cache only whole blocks are written; QEMU refuses to export a file that ends within one so. */
+    /** Direct I/O writes only whole blocks, so QEMU refuses it for a file that ends within a block. */
     @ParameterizedTest
     @ValueSource(longs = {20 << 20, 20_000_000})
     void exportsABackingOfAnySize(long bytes) throws Exception {

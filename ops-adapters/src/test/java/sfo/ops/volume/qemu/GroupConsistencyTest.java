@@ -74,7 +74,7 @@ class GroupConsistencyTest extends Sandbox {
         });
     }
 
-    /** From the moment on in which so many more bytes were sent to that replica. */
+    /** Breaks the volume's link after this many more bytes have been sent to the replica. */
     private void breakLink(Volume of, String how, int bytes) throws Exception {
         String rule =
                 "add rule inet broken out tcp dport " + of.port() + " quota over " + bytes + " bytes " + how + "\n";
@@ -115,7 +115,7 @@ class GroupConsistencyTest extends Sandbox {
         assertThat(log).as("it went on alone").isLessThan(database.acknowledged());
     }
 
-    /** Negative control, and the limit of it all: nobody is there to end the other link. */
+    /** Negative control, and a known limit: without an agent, nothing disconnects the other link. */
     @Test
     void withoutAnAgentTheReplicasDivergeAndTheirTimesShowIt() throws Exception {
         RecordWriter database = startDatabase();

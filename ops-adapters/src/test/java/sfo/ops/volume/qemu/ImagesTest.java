@@ -54,7 +54,7 @@ class ImagesTest extends Sandbox {
         return own().resolve(GROUP + "." + volume.name() + "@" + name);
     }
 
-    /** They share the daemon, and both freeze the file system. */
+    /** Snapshots and resyncs share the daemon, and both freeze the file system. */
     @Test
     void takesImagesDuringALinkLossAndAResync() throws Exception {
         serveOn("ext4");
@@ -80,7 +80,7 @@ class ImagesTest extends Sandbox {
         assertThat(Files.mismatch(own().resolve("tank"), pair.image("b"))).isEqualTo(-1);
     }
 
-    /** Which is larger than the volume; its snapshots are among the agent's data. */
+    /** The device is larger than the volume. Its snapshots are stored in the agent's data directory. */
     @Test
     void anImageOfADeviceHasTheVolumesSize() throws Exception {
         serve(loopDevice("disk", 1L << 30));
@@ -168,7 +168,7 @@ class ImagesTest extends Sandbox {
         try {
             assertThatThrownBy(() -> snapshots().take("one", call())).hasMessageContaining("fsfreeze --unfreeze");
         } finally {
-            run("fsfreeze", "--unfreeze", point); // refused where it is not frozen
+            run("fsfreeze", "--unfreeze", point); // Fails if the file system is not frozen.
         }
     }
 }

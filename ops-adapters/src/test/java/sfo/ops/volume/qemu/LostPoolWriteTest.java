@@ -22,7 +22,7 @@ import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 import sfo.testing.SimulatedDisk;
 
-/** I4 for a pool when both lose power: the replica lies on a disk that forgets what was not flushed. */
+/** I4 for a pool when both appliances lose power. The replica's disk loses unflushed writes. */
 @LongTest
 @HostTest
 @Isolated

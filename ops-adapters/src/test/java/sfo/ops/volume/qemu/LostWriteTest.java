@@ -19,7 +19,7 @@ import sfo.protocol.model.Volume.Mode;
 import sfo.testing.HostTest;
 import sfo.testing.SimulatedDisk;
 
-/** I4 when both lose power: the replica lies on a disk that forgets what was not flushed. */
+/** I4 when both appliances lose power. The replica's disk loses unflushed writes. */
 @HostTest
 class LostWriteTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
@@ -66,7 +66,8 @@ class LostWriteTest extends Sandbox {
             pair.b.mirror.closeTarget(GROUP, volume, false, call());
             Target made = pair.b.mirror.openTarget(GROUP, volume, FIRST, false, call());
             pair.b.mirror.with(GROUP, "v1", side -> {
-                Secondary.stopExport(side, call()); // a tries to connect again meanwhile, by which QEMU may hang
+                Secondary.stopExport(
+                        side, call()); // Appliance a tries to reconnect meanwhile, which can make QEMU hang.
                 pair.b.mirror.startCore(side, volume, call());
                 side.core.exportTcp(made.host(), made.port(), made.export(), false, call());
             });

@@ -47,7 +47,7 @@ import sfo.protocol.plan.Resource.MirroredVolume;
 import sfo.testing.HostTest;
 import sfo.testing.Invariants;
 
-/** What becomes of a mirror whose link breaks, whose sides return, and whose claims grow old. */
+/** How a mirror handles broken links, returning appliances and outdated claims. */
 @HostTest
 @Order(1) // Mostly waits, so it starts first.
 class MirrorLinkTest extends Sandbox {
@@ -162,16 +162,17 @@ class MirrorLinkTest extends Sandbox {
         writeRandom(pair.a.point().resolve("data/alone"), 8);
         Target target = pair.b.openTarget(volume, FIRST, false);
         pair.a.act(
-                () -> // as when the agent died between the start of the mirror and the look at what is left
-                pair.a.mirror.with(GROUP, "v1", side -> {
-                    side.core.connectRemote(target, 0, call());
-                    pair.b.mirror.targetBegins(GROUP, volume, FIRST, target, call());
-                    side.core.addBitmap(QemuVolume.bitmap(Secondary.session(target)), call());
-                    side.save(side.needRecord()
-                            .linked(Secondary.session(target), "", Optional.of(target))
-                            .as(Role.PRIMARY, Sync.SYNCING, Instant.now()));
-                    side.jobs.startMirror(false, volume.mode(), call());
-                }));
+                () -> // Simulate an agent that died after starting the mirror, before checking what remained to be
+                        // copied.
+                        pair.a.mirror.with(GROUP, "v1", side -> {
+                            side.core.connectRemote(target, 0, call());
+                            pair.b.mirror.targetBegins(GROUP, volume, FIRST, target, call());
+                            side.core.addBitmap(QemuVolume.bitmap(Secondary.session(target)), call());
+                            side.save(side.needRecord()
+                                    .linked(Secondary.session(target), "", Optional.of(target))
+                                    .as(Role.PRIMARY, Sync.SYNCING, Instant.now()));
+                            side.jobs.startMirror(false, volume.mode(), call());
+                        }));
         pair.a.await(volume, Sync.SOLO);
         pair.mirror(pair.a, pair.b, volume, FIRST);
         pair.a.unmount(volume, FIRST);
@@ -239,7 +240,7 @@ class MirrorLinkTest extends Sandbox {
         pair.b.await(volume, Sync.LOST);
         Instant lost = pair.b.state(volume).since().orElseThrow();
         for (int asked = 0; asked < 2; asked++) {
-            // its primary can ask for it on another network, and then not reach it
+            // The primary can request the export over the client network, and then fail to reach it.
             assertThatThrownBy(() -> pair.begin(pair.a, pair.b, volume, FIRST)).hasMessageContaining("cannot connect");
             assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.LOST);
         }
@@ -281,7 +282,7 @@ class MirrorLinkTest extends Sandbox {
         assertThat(pair.b.state(volume).role()).isEqualTo(Role.PRIMARY);
     }
 
-    /** As its primary says hello, at several moments of that. */
+    /** Cuts the link at different points of the primary's handshake. */
     @ParameterizedTest
     @ValueSource(ints = {300, 4000})
     void aReplicaWhosePrimaryIsCutOffAsItConnectsIsPromoted(int bytes) throws Exception {
@@ -439,7 +440,7 @@ class MirrorLinkTest extends Sandbox {
         assertThat(pair.mismatch()).isEqualTo(-1);
     }
 
-    /** {@code a} goes on alone and dies; {@code b} takes over without what {@code a} wrote last. */
+    /** {@code a} continues standalone and dies. {@code b} takes over without the latest writes. */
     private void partWays() throws Exception {
         pair.serve(volume, FIRST);
         serves(pair.a);
@@ -456,7 +457,7 @@ class MirrorLinkTest extends Sandbox {
         writeRandom(pair.b.point().resolve("data/later"), 8);
     }
 
-    /** {@code a} dies while both sides are equal but for what nobody was told is safe; {@code b} takes over, and writes. */
+    /** {@code a} dies while the replicas differ only in unacknowledged writes. {@code b} takes over and writes. */
     private void aFails() throws Exception {
         volume = volume.withBytes(128L << 20);
         pair.serve(volume, FIRST);

@@ -13,7 +13,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 
-/** I4 on real daemons: what a client's fsync acknowledged is on the other side. */
+/** I4 on real daemons: every write that fsync acknowledged is on the replica. */
 @HostTest
 class MirrorTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
@@ -22,7 +22,7 @@ class MirrorTest extends Sandbox {
     private final MirrorPair pair = new MirrorPair(this);
 
     @ParameterizedTest
-    // a pool needs a ZFS that runs: see LostPoolWriteTest
+    // A pool needs a running ZFS; see LostPoolWriteTest.
     @EnumSource(value = FileSystem.class, mode = EnumSource.Mode.EXCLUDE, names = "ZFS")
     void aKilledPrimaryLosesNoAcknowledgedWrite(FileSystem type) throws Exception {
         Volume volume = MirrorPair.volume(type);

@@ -19,7 +19,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MirroredVolume;
 import sfo.testing.HostTest;
 
-/** a handed its volume over to b, which mirrors back to it: both are equal. */
+/** Appliance a has handed its volume over to b, which mirrors back to it. The replicas start out equal. */
 @HostTest
 class MirroredVolumeTest extends AdapterContract<MirroredVolume> {
     private static final Claim SECOND = claim(2, "b");
@@ -36,7 +36,7 @@ class MirroredVolumeTest extends AdapterContract<MirroredVolume> {
         pair.b.closeTarget(volume, true);
         pair.a.demote(volume, claim(1, "a"));
         Target target = pair.a.openTarget(volume, SECOND, true);
-        // a's agent would close its export when it notices that the link has ended, and the contract connects again
+        // Otherwise a's agent would close its export after a disconnect, and the contract tests could not reconnect.
         pair.a.mirror.close();
         pair.b.promote(volume, SECOND);
         mirrored = new MirroredVolume(GROUP, volume, SECOND, target);
@@ -52,19 +52,19 @@ class MirroredVolumeTest extends AdapterContract<MirroredVolume> {
         return mirrored;
     }
 
-    /** It was begun, and nobody waited for it. */
+    /** Starts the mirror without waiting for it. */
     @Override
     protected void halfApply() throws Exception {
         pair.b.connect(mirrored.volume(), SECOND, mirrored.target(), true, Mirror.OtherSide.EQUAL);
     }
 
-    /** As by a word to QEMU. */
+    /** Cancels the mirror job directly in QEMU. */
     @Override
     protected void takeAway() throws Exception {
         pair.b.mirror.side(GROUP, mirrored.volume().name()).jobs.endJobs(call());
     }
 
-    /** Where the agent of an appliance is. */
+    /** Calls the adapter in an appliance's network namespace. */
     private record InNamespace(MirrorPair.Appliance at, Adapter<MirroredVolume> adapter)
             implements Adapter<MirroredVolume> {
         @Override

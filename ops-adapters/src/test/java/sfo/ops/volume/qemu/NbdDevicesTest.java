@@ -28,7 +28,7 @@ import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.testing.HostTest;
 
-/** On what kernel 6.1 shows of its NBD devices; {@code MirrorFrontEndsIT} has real ones. */
+/** Simulates the NBD devices of kernel 6.1. {@code MirrorFrontEndsIT} uses real ones. */
 @Timeout(60)
 class NbdDevicesTest {
     private static final Path OURS = Path.of("/run/sfo/mirror/mirror/g1.tank/nbd");
@@ -77,7 +77,7 @@ class NbdDevicesTest {
         assertThat(devices.isConnected(OURS)).isFalse();
     }
 
-    /** Such as nbd-client's, which names nothing behind it. */
+    /** For example, nbd-client's devices have no backend identifier. */
     @Test
     void ignoresForeignDevices() throws Exception {
         sockets();
@@ -120,7 +120,7 @@ class NbdDevicesTest {
         assertThat(told).isEqualTo(expected.array());
     }
 
-    /** Else an fsync would be acknowledged that is on no disk. */
+    /** Otherwise an fsync could succeed before the data is on disk. */
     @Test
     @HostTest
     void aCoreDaemonOffersFlushesAndDurableWrites() throws Exception {
@@ -145,7 +145,7 @@ class NbdDevicesTest {
         } finally {
             daemon.end(call);
         }
-        // a process that has ended closes its sockets a moment later
+        // A process's sockets close shortly after it exits.
         until(() -> !Files.readString(Path.of("/proc/net/unix"), StandardCharsets.ISO_8859_1)
                 .contains(socket.toString()));
         assertThatThrownBy(() -> KernelSocket.unix(socket).close()).hasMessageContaining("cannot connect to " + socket);

@@ -25,7 +25,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 import sfo.testing.HostTest;
 
-/** A replica that lost its primary is promoted, and put back. */
+/** Promotes a replica that has lost its primary, and reverts that. */
 @HostTest
 class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
     private final MirrorPair pair = new MirrorPair(this, exec);
@@ -49,7 +49,7 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
         return new PrimaryVolume(GROUP, volume, "b", claim(2, "b"));
     }
 
-    /** The record says primary; the export to the old primary is still open, and no front was started. */
+    /** The record says primary; the export to the old primary is still open, and no front end was started. */
     @Override
     protected void halfApply() throws Exception {
         pair.b.promote(volume, claim(2, "b"));
@@ -77,7 +77,7 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
         assertThat(after.role()).isEqualTo(before.role());
     }
 
-    /** As after a boot in the moment in which it opened. */
+    /** Simulates a reboot just as the interface opened to clients. */
     @Test
     void aReplicaThatAClientMayHaveWrittenToHasWritesOfItsOwn() throws Exception {
         Facts before = adapter().inspect(resource(), call());
@@ -116,7 +116,7 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
         assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.NEW);
     }
 
-    /** As a distribution does at boot by a line of its fstab: nothing is written below that. */
+    /** Simulates an fstab entry for the backing. The mirror must not write underneath that mount. */
     @Test
     void aBackingThatTheHostItselfMountedIsNoReplica() throws Exception {
         pair.b.promote(volume, claim(2, "b"));

@@ -25,7 +25,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 
-/** Who may speak to a mirror, and how much of the network a resync takes. */
+/** Authentication of mirror connections, and the bandwidth limit of a resync. */
 @HostTest
 class StorageNetworkTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
@@ -55,7 +55,7 @@ class StorageNetworkTest extends Sandbox {
         return attempt(in(pair.a.namespace), "qemu-img", "info", "--image-opts", replica());
     }
 
-    /** As a stranger would, past what QEMU itself checks of the keys that it is given. */
+    /** Connects as a foreign client would, without QEMU's own validation of the client's keys. */
     private Exec.Output asksForTheReplica(Settings.Tls keys) throws Exception {
         Path folder = Files.createTempDirectory(dir, "client");
         Files.createSymbolicLink(folder.resolve("ca-cert.pem"), keys.authority());
@@ -159,7 +159,7 @@ class StorageNetworkTest extends Sandbox {
                                 && now.remainingBytes() > 0);
     }
 
-    /** As the primary's daemon tells of it; missing if there is none. */
+    /** The job as reported by the primary's daemon, or a missing node. */
     private JsonNode job(String id) throws Exception {
         JsonNode[] found = new JsonNode[1];
         pair.a.mirror.with(

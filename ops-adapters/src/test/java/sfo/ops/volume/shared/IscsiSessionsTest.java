@@ -20,11 +20,11 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Volume;
 import sfo.testing.Scripts;
 
-/** On exit codes of open-iscsi 2.1.8; {@code SharedLunIT} has a real target. */
+/** Simulates the exit codes of open-iscsi 2.1.8. {@code SharedLunIT} uses a real target. */
 @Timeout(60)
 class IscsiSessionsTest {
     private static final String TARGET = "ip-10.78.0.13:3260-iscsi-iqn.2026-01.test:tank-lun-";
-    /** A target with LUN 0 and 1, whose disks are there while somebody is logged in. */
+    /** A target with LUNs 0 and 1, whose devices exist only during a session. */
     private static final String ANSWERS = """
             case "$*" in
             *--login) [ ! -e session ] || exit 15; touch session "$disk"0 "$disk"1 ;;
@@ -61,7 +61,7 @@ class IscsiSessionsTest {
                 .content()
                 .contains("--targetname=iqn.2026-01.test:tank --portal=10.78.0.13:3260 --op=new", "--value=manual");
         sessions.begin(first, call());
-        // an agent that was started again knows of it
+        // A restarted agent still knows the session.
         IscsiSessions next = answering(ANSWERS);
         next.begin(second, call());
         next.end(first, call());

@@ -30,13 +30,10 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
 import sfo.testing.HostTest;
 import sfo.testing.Scripts;
 
-/**
- * A disk with reservations, as {@code sg_persist} 1.46 of a and of b speaks of it. That a real one refuses writes is played by
- * {@code SharedLunIT}.
- */
+/** Simulates {@code sg_persist} 1.46 on two hosts that share a disk. {@code SharedLunIT} checks that a real disk refuses writes. */
 @Timeout(60)
 class ReservationsTest {
-    /** Answers for one host; what the disk knows is in the folder that it begins in: keys by host, and who has it reserved. */
+    /** Simulates sg_persist for one host. The working directory holds the disk's state: each host's key and the reservation. */
     private static final String DISK = """
             rk=none sark=none
             for word; do
@@ -161,7 +158,7 @@ class ReservationsTest {
         assertThat(folder.resolve("disk/key-b")).doesNotExist();
     }
 
-    /** What that has in memory is older than what was on the disk meanwhile. */
+    /** The preempted host's cache is stale, so it must not write again. */
     @Test
     void aReleasedDiskStillFencesThePreemptedHost() throws Exception {
         SharedDisk a = host("a");
@@ -202,7 +199,7 @@ class ReservationsTest {
         assertThat(folder.resolve("disk/key-b")).doesNotExist();
     }
 
-    /** After a power cut the disk remembers a claim of this host, which registers anew in its place. */
+    /** After a power cut, the disk still has this host's earlier key. The new registration replaces it. */
     @Test
     void aHostTakesItFromItself() throws Exception {
         host("b").apply(under(claim(2, "b")), call());
@@ -220,7 +217,7 @@ class ReservationsTest {
         assertThat(reserved()).isEqualTo("b");
     }
 
-    /** The disk knows the new claim, the record does not: the agent died, or a command after that did not end. */
+    /** The disk has the new claim but the record does not, as after an agent crash or a command timeout. */
     @Test
     void aNewClaimThatWasNotRecordedIsReverted() throws Exception {
         SharedDisk b = host("b");
@@ -239,7 +236,7 @@ class ReservationsTest {
         assertThat(holds(b, second)).isTrue();
     }
 
-    /** It answered otherwise when the failover was allowed. */
+    /** The disk supported reservations during the pre-flight checks, and no longer does. */
     @Test
     void aDiskThatWasToKeepTheOtherOutIsNotTakenWithoutThat() throws Exception {
         SharedDisk b = host("b", answering("b", "exit 5"));
@@ -251,7 +248,7 @@ class ReservationsTest {
         assertThat(b.inspect(second, call()).get("role")).isEqualTo("primary");
     }
 
-    /** As before there were reservations: it is served, and taken over from whoever is proved to be off. */
+    /** Without reservations, the disk is still served, and a takeover needs proof that the peer is off. */
     @Test
     void withoutTheToolItIsServedAllTheSame() throws Exception {
         SharedDisk b = host("b", new Reservations(new Exec(), "/nowhere/sg_persist", folder));
@@ -265,7 +262,7 @@ class ReservationsTest {
         assertThat(b.state(GROUP, volume, call()).sync()).isEqualTo(Sync.CLEAN);
     }
 
-    /** A failover that is rolled back where it stood, and a holder that claims again. */
+    /** Covers a rolled-back failover, and a new claim by the active appliance. */
     @Test
     void theHolderKeepsItUnderAnotherClaim() throws Exception {
         SharedDisk b = host("b");
@@ -283,7 +280,7 @@ class ReservationsTest {
         assertThat(reserved()).isEqualTo("b");
     }
 
-    /** What its agent reserved before it died is given back by the next one, which finds no record of it. */
+    /** The agent died after reserving the disk and before recording that. */
     @Test
     void releasesAnUnrecordedReservation() throws Exception {
         SharedDisk b = host("b");
@@ -317,11 +314,11 @@ class ReservationsTest {
         assertThat(key.isOfSameVolume(key(claim(8, "b")))).isTrue();
         assertThat(key.isOfSameVolume(ReservationKey.of(GROUP, "other", claim(7, "a"))))
                 .isFalse();
-        // what is on disks must be known to later versions
+        // Keys are stored on disks, so later versions must compute the same ones.
         assertThat(ReservationKey.of("g1", "tank", new Claim(2, "b", "0123"))).hasToString("0xd39ca9000002304d");
     }
 
-    /** What is not known is said, and nothing is done upon it. */
+    /** Unrecognized output is reported and causes no action. */
     @Test
     void strangeAnswers() throws Exception {
         ReservationKey key = key(claim(1, "a"));

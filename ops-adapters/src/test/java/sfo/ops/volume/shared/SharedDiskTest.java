@@ -27,7 +27,7 @@ import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 import sfo.testing.HostTest;
 
-/** Two appliances, a and b, reach one disk; each knows by itself whether it may mount it. */
+/** Appliances a and b share one disk. Each decides locally whether it may mount it. */
 @HostTest
 class SharedDiskTest extends CommandsContract<PrimaryVolume> {
     private Path device;
@@ -35,7 +35,7 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
     private SharedDisk a;
     private SharedDisk b;
 
-    /** A volume on that disk, which a and b reach. */
+    /** A volume on a disk that a and b share. */
     static Volume on(Path disk) {
         return Samples.volume(
                 "disk", 32 << 20, FileSystem.EXT4, Map.of("a", Volume.SHARED + disk, "b", Volume.SHARED + disk));
@@ -64,13 +64,13 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
         return new PrimaryVolume(GROUP, volume, "b", claim(2, "b"));
     }
 
-    /** What it does is one write; a former operation had left it under another claim. */
+    /** An apply is a single write, so this simulates an earlier operation under another claim instead. */
     @Override
     protected void halfApply() throws Exception {
         adapter().apply(new PrimaryVolume(GROUP, volume, "b", claim(1, "b")), call());
     }
 
-    /** As a boot does. */
+    /** Simulates a reboot. */
     @Override
     protected void takeAway() throws Exception {
         RecordFile file = new RecordFile(GROUP, "disk", dir.resolve("b").resolve(GROUP));
@@ -169,7 +169,7 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
         assertThat(Files.mismatch(before, device)).isEqualTo(-1);
     }
 
-    /** Both say what it was, and what to do, when its cable is gone. */
+    /** If the disk is disconnected, the errors name the device and a remedy. */
     @Test
     void aDeviceThatIsNotThereIsNamed() throws Exception {
         Files.delete(device);

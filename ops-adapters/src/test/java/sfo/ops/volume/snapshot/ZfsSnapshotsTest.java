@@ -85,7 +85,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
         if (begun == null) {
             begun = new ZfsDaemon("ab", home);
             daemon = begun;
-            // ZFS flushes with each command, which a busy disk may take seconds for
+            // ZFS flushes on every command, which can take seconds on a busy disk.
             run("mount", "-t", "tmpfs", "disks", disks());
         }
         return begun;
@@ -238,7 +238,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
                     .toList();
         }
 
-        /** A replica is mounted nowhere, and zfs-fuse shows no snapshots. */
+        /** Needs a temporary mount: a replica is not mounted, and zfs-fuse does not expose snapshots. */
         @Override
         public boolean has(String file, Path like) throws Exception {
             List<String> whole = new ArrayList<>(snapshots());
@@ -247,7 +247,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
             Path look = folder.resolve("look");
             if (!zfs.run(call(), "zfs", "clone", "-o", "mountpoint=" + look, last, pool + "/look")
                     .ok()) {
-                return false; // it was just removed
+                return false; // The snapshot was just removed.
             }
             try {
                 Path there = look.resolve(file);

@@ -34,7 +34,7 @@ class StorageDaemonTest extends Sandbox {
         atEnd(() -> daemon.end(call()));
     }
 
-    /** It is frozen in the moment in which it would be asked first; should that come too late, it goes on. */
+    /** The daemon is frozen just before the first request. It is thawed later, in case it had already answered. */
     @Test
     void restartsADaemonThatDoesNotAnswerAtFirst() throws Exception {
         List<String> said = new CopyOnWriteArrayList<>();
@@ -57,7 +57,7 @@ class StorageDaemonTest extends Sandbox {
         assertThat(said).hasSize(daemon.pid().getAsLong() == frozen.get() ? 0 : 1);
     }
 
-    /** As a snapshot and the watch do, of an agent that has just started. */
+    /** A snapshot and the monitor can both send requests right after an agent starts. */
     @Test
     void answersConcurrentRequests() throws Exception {
         Call call = call();
@@ -73,7 +73,7 @@ class StorageDaemonTest extends Sandbox {
         }
     }
 
-    /** As the kernel shows it: PF_MEMALLOC_NOIO. */
+    /** The kernel shows this as the flag PF_MEMALLOC_NOIO. */
     @Test
     void marksTheDaemonAsAnIoFlusher() throws Exception {
         KernelSupport.assume(Native.startsDisks(true), "CAP_SYS_RESOURCE to this process");
