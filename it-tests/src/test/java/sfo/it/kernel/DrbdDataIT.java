@@ -118,9 +118,7 @@ class DrbdDataIT extends Scenario {
         b.boot();
         Machines.corrupt(b, b.disk().device(), 52);
         cluster.start();
-        b.sfo.await(
-                "the replica is outdated",
-                status -> status.mirror().path("sync").asText().equals("OUTDATED"));
+        b.sfo.awaitSync("OUTDATED");
         Reply check = b.sfo.check();
         assertThat(check.exit()).isNotZero();
         assertThat(check.json().findValuesAsText("code")).contains("BACKING-CHANGED");

@@ -46,9 +46,7 @@ class DrbdFailoverIT extends Scenario {
         cluster.awaitReady(a);
         append(a, "mirrored");
         lan().unplug(b, Switch.storage(b));
-        a.sfo.await(
-                "the mirror is standalone",
-                status -> status.mirror().path("sync").asText().equals("SOLO"));
+        a.sfo.awaitSync("SOLO");
         append(a, "standalone");
 
         a.cutPower();

@@ -49,6 +49,6 @@ public class MachineCluster extends NamespaceCluster {
     /** System calls are slow in user-mode Linux, and a faster client would starve the agent. */
     @Override
     protected Duration pace() {
-        return Duration.ofMillis(200);
+        return Duration.ofMillis(500);
     }
 }
