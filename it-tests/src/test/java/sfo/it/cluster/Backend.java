@@ -1,6 +1,7 @@
 package sfo.it.cluster;
 
 import java.util.Set;
+import sfo.it.cluster.installed.InstalledCluster;
 import sfo.it.cluster.machine.MachineCluster;
 
 /** The kinds of cluster, the cheapest first. */
@@ -21,7 +22,8 @@ public enum Backend {
         return switch (this) {
             case EMBEDDED -> new EmbeddedCluster(spec);
             case NAMESPACE -> new NamespaceCluster(spec);
-            case MACHINE -> new MachineCluster(spec);
+            case MACHINE ->
+                spec.needs(Need.INSTALLED_SYSTEM) ? InstalledCluster.create(spec) : new MachineCluster(spec);
         };
     }
 }

@@ -1,0 +1,76 @@
+package sfo.it.cluster.installed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import sfo.it.cluster.NamespaceCluster;
+import sfo.it.cluster.Unchecked;
+import sfo.it.cluster.machine.UserModeLinux;
+import sfo.ops.exec.Exec;
+
+/** Boots a copy of a disk of {@code it-tests/bin/machine-image}. Its console shows the journal. */
+final class DebianMachine extends UserModeLinux {
+    private static final int MEMORY_MEBIBYTES = 1024;
+    private static final Duration IMAGE_LIMIT = Duration.ofMinutes(20);
+
+    private static final String PACKAGES =
+            "samba, drbd-utils, dmsetup, nfs-ganesha, nfs-ganesha-vfs, rpcbind, libnfs-utils, tgt, xfsprogs, btrfs-progs, wireguard-tools";
+
+    private @Nullable Image image;
+
+    private record Image(String kernelSystem, String disk) {}
+
+    DebianMachine(NamespaceCluster cluster, String name) {
+        super(cluster, name, cluster.spec.number(name), MEMORY_MEBIBYTES);
+        Unchecked.run(() -> {
+            try (InputStream in = DebianMachine.class.getResourceAsStream("init.sh")) {
+                Files.copy(in, home().resolve("init.sh"), StandardCopyOption.REPLACE_EXISTING);
+            }
+        });
+    }
+
+    private Image image() {
+        if (image == null) {
+            Exec.Output built = LOCAL.exec(
+                    IMAGE_LIMIT,
+                    List.of(
+                            Distribution.CHECKOUT + "/it-tests/bin/machine-image",
+                            "13",
+                            Distribution.dependencies() + ", " + PACKAGES),
+                    "");
+            assertThat(built.ok()).as("machine-image: %s", built).isTrue();
+            List<String> paths = built.out().lines().toList();
+            image = new Image(paths.get(0), paths.get(1));
+        }
+        return image;
+    }
+
+    /** The kernel is a program of its Debian release, and needs that C library. The launcher first builds what it preloads. */
+    @Override
+    protected List<String> kernel() {
+        String script = "\"$1\" --version >/dev/null; mount --bind \"$0/usr\" /usr; exec \"$@\"";
+        return Stream.concat(
+                        Stream.of("unshare", "--mount", "sh", "-ec", script, image().kernelSystem()),
+                        super.kernel().stream())
+                .toList();
+    }
+
+    @Override
+    protected List<String> root() {
+        return Stream.concat(
+                        super.root().stream(),
+                        Stream.of(
+                                "ubd0=" + home().resolve("root.cow") + "," + image().disk(),
+                                "loglevel=7",
+                                "net.ifnames=0",
+                                "pty.legacy_count=0",
+                                "systemd.journald.forward_to_console=1"))
+                .toList();
+    }
+}

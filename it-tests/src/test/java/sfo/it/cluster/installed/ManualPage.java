@@ -1,0 +1,129 @@
+package sfo.it.cluster.installed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Shell;
+import sfo.it.cluster.Unchecked;
+import sfo.ops.exec.Exec;
+
+/** A page of the manual, whose commands a scenario runs in order, once each. Only placeholders are replaced. */
+public final class ManualPage {
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^```console\n(.*?)^```");
+    private static final Pattern COMMAND = Pattern.compile("(?m)^([a-z]*)# (.*)");
+    private static final Pattern TOKEN = Pattern.compile("(?m)^ *sfo join (\\S+)");
+
+    /** @param host the name in the prompt */
+    public record Step(String host, String command) {}
+
+    private final String text;
+    private final List<Step> remaining = new ArrayList<>();
+    private final Queue<String> tokens = new ArrayDeque<>();
+
+    private ManualPage(String text) {
+        this.text = text;
+        for (MatchResult block : BLOCK.matcher(text).results().toList()) {
+            COMMAND.matcher(block.group(1).replaceAll("\\\\\n *", ""))
+                    .results()
+                    .forEach(line -> remaining.add(new Step(line.group(1), line.group(2))));
+        }
+    }
+
+    /** @param path relative to {@code agent/docs} */
+    public static ManualPage read(String path) {
+        return new ManualPage(
+                Unchecked.get(() -> Files.readString(Distribution.CHECKOUT.resolve("agent/docs/" + path))));
+    }
+
+    /** The part from a heading that begins with these words to the next heading. */
+    public ManualPage section(String heading) {
+        return new ManualPage(find("(?s)\n##+ " + Pattern.quote(heading) + "(.*?)(\n##|$)", text));
+    }
+
+    /** The steps that have not run yet. */
+    public List<Step> steps() {
+        return List.copyOf(remaining);
+    }
+
+    /** Extends the members' commands as the table of the fast path in Getting started says. */
+    public ManualPage withFastPath() {
+        String table = read("start/getting-started.md").section("The fast path").text;
+        for (MatchResult row : Pattern.compile("(?m)^\\| `(.*?)` \\| `(.*?)`(.*)")
+                .matcher(table)
+                .results()
+                .toList()) {
+            String options =
+                    row.group(2) + (row.group(3).contains("`--ping-target`") ? " --ping-target 10.78.0.254" : "");
+            remaining.replaceAll(step ->
+                    step.command().startsWith(row.group(1)) && !step.host().equals(Cluster.WITNESS)
+                            ? new Step(step.host(), step.command() + " " + options)
+                            : step);
+        }
+        return this;
+    }
+
+    /** Runs the next steps, up to the first that contains {@code last}, and returns the output of that one. */
+    public String runThrough(String last, Cluster cluster, Shell client) {
+        while (!remaining.isEmpty()) {
+            installTogether(cluster, client);
+            Step step = remaining.remove(0);
+            String output = run(step, cluster, client);
+            if (TOKEN.matcher(output).find()) {
+                tokens.clear();
+                TOKEN.matcher(output).results().forEach(token -> tokens.add(token.group(1)));
+            }
+            if (step.command().contains(last)) {
+                return output;
+            }
+        }
+        throw new AssertionError("the page has no further step with: " + last);
+    }
+
+    /** Installations are slow, and independent of one another. */
+    private void installTogether(Cluster cluster, Shell client) {
+        List<Step> installations = remaining.stream()
+                .takeWhile(step -> step.command().startsWith("apt install"))
+                .toList();
+        InstalledCluster.together(installations, step -> run(step, cluster, client));
+        remaining.subList(0, installations.size()).clear();
+    }
+
+    private String run(Step step, Cluster cluster, Shell client) {
+        System.out.println(step.host() + "# " + step.command());
+        Shell host = step.host().equals("client") ? client : cluster.node(step.host());
+        Exec.Output output =
+                host.exec(InstalledNode.INSTALL_LIMIT, List.of("sh", "-ec", fillIn(step.command(), cluster)), "");
+        assertThat(output.ok()).as("%s: %s", step, output).isTrue();
+        return output.out();
+    }
+
+    private String fillIn(String command, Cluster cluster) {
+        return (command.contains("TOKEN") ? command.replace("TOKEN", tokens.remove()) : command)
+                .replace("DISK-A", diskName(cluster.node("a")))
+                .replace("DISK-B", diskName(cluster.node("b")))
+                .replace("SIZE", "128M")
+                .replace("https://chat.", "http://chat.");
+    }
+
+    private static String diskName(Node member) {
+        return member.disk().device().replaceFirst(".*/", "");
+    }
+
+    /** The first group of the first match, which must exist. */
+    public static String find(String regex, String text) {
+        return Pattern.compile(regex)
+                .matcher(text)
+                .results()
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("expected " + regex + " in: " + text))
+                .group(1);
+    }
+}
