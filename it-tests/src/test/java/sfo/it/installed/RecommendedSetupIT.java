@@ -1,0 +1,141 @@
+package sfo.it.installed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import sfo.it.cluster.ClusterSpec;
+import sfo.it.cluster.Need;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Status;
+import sfo.it.cluster.Wait;
+import sfo.it.cluster.client.KernelClient;
+import sfo.it.cluster.client.Program;
+import sfo.it.cluster.client.Protocol;
+import sfo.it.cluster.installed.ChatService;
+import sfo.it.cluster.installed.InstalledCluster;
+import sfo.it.cluster.installed.InstalledNode;
+import sfo.it.cluster.installed.ManualPage;
+import sfo.it.cluster.installed.RemoteDashboard;
+import sfo.testing.LongTest;
+
+/** Executes the manual's production setup with DRBD on Debian 13, under kernel clients, and prints how long they wait. */
+@Tag("I4")
+@LongTest
+class RecommendedSetupIT extends Scenario {
+    private final ManualPage page = ManualPage.read("start/production.md").withFastPath();
+    private final List<RunningClient> writers = new ArrayList<>();
+
+    @Test
+    void losesNothingInMoveRebootsIsolationPowerCutAndUndo() {
+        create(ClusterSpec.needing(Need.INSTALLED_SYSTEM)
+                .nodes("a", "b", "w")
+                .groupName("g1")
+                .disks(160));
+        InstalledCluster.bootAll(cluster);
+        assertWireGuardWorks();
+        ChatService chat = new ChatService(cluster);
+        KernelClient idle = KernelClient.boot(cluster, 2);
+        RemoteDashboard dashboard = followPage(chat, idle);
+
+        a.sfo.must("share create g1 export --nfs --volume tank");
+        a.sfo.must("target create g1 vm --volume tank --size 32M --client 10.77.0.0/24");
+        String idleMount = idle.mount(Protocol.NFS4, "export").path();
+        idle.sh("echo hello >" + idleMount + "/idle");
+        startWriters();
+        cluster.awaitReady(a);
+
+        survive("a move to b", b, () -> a.sfo.whenReady("move g1 --to b"));
+        survive("a reboot of b", a, InstalledNode.of(b)::reboot);
+        survive("a reboot of a", b, InstalledNode.of(a)::reboot);
+        survive("an isolation of b", a, () -> {
+            lan().isolate(b);
+            a.sfo.awaitServing();
+            writers.get(0).awaitWrite();
+            lan().heal();
+        });
+        survive("a power cut of a", b, () -> cutPowerOfHome(chat));
+        survive("an undo on the dashboard", a, () -> {
+            b.sfo.awaitDryRun("undo g1");
+            dashboard.act(b, "\"action\": \"undo\", \"group\": \"g1\"");
+        });
+
+        dashboard.await(a.address(), "api/v1/status", "g1");
+        writers.forEach(RunningClient::assertNothingLost);
+        assertThat(idle.sh("cat " + idleMount + "/idle")).isEqualTo("hello\n");
+    }
+
+    private RemoteDashboard followPage(ChatService chat, KernelClient client) {
+        RemoteDashboard dashboard = new RemoteDashboard(cluster, page.runThrough("sfo dashboard set", cluster, client));
+        page.runThrough("mount -t", cluster, client);
+        client.sh("grep ' /mnt cifs ' /proc/mounts; echo hello >/mnt/hello; umount /mnt");
+        cluster.awaitReady(a);
+        page.runThrough("sfo check", cluster, client);
+        assertThat(page.steps()).as("steps that did not run").isEmpty();
+
+        assertThat(a.sh("cat /proc/drbd")).contains("ro:Primary/Secondary");
+        assertThat(a.sh("ip netns exec sfo-g1 nft list tables")).contains("netdev lease_");
+        assertThat(chat.webhooks()).containsIgnoringCase("test");
+        cluster.members().forEach(member -> dashboard.await(member.address(), "metrics", "\nsfo_"));
+        // The plugin is not installed, so apt needs no mirror.
+        dashboard.act(b, "\"action\": \"plugin-remove\", \"plugin\": \"ImportedPool\"");
+        dashboard.await(b.address(), "api/v1/actions", "\"state\":\"DONE\"");
+        return dashboard;
+    }
+
+    private void startWriters() {
+        KernelClient busy = KernelClient.boot(cluster, 1);
+        writers.add(busy.mount(Protocol.ISCSI, "vm").start(Program.APPEND));
+        writers.add(busy.mount(Protocol.NFS3, "export").start(Program.APPEND));
+        writers.add(busy.mount(Protocol.NFS4, "export").start(Program.CREATE));
+        // The page's "-o guest" mount cannot write to a directory that it has created.
+        writers.add(busy.mount(Protocol.SMB, "docs").start(Program.CREATE));
+    }
+
+    private void cutPowerOfHome(ChatService chat) {
+        int earlier = chat.webhooks().length();
+        a.cutPower();
+        b.sfo.awaitServing();
+        Wait.until(
+                "b and w report the failure",
+                () -> chat.webhooks().substring(earlier),
+                alerts -> alerts.contains("b: a is down") && alerts.contains("w: a is down"));
+        a.boot();
+    }
+
+    /** Waits until every client writes on the new active appliance, and its peer could take over again. */
+    private void survive(String description, Node active, Runnable event) {
+        long since = System.nanoTime();
+        try {
+            event.run();
+            active.sfo.awaitServing();
+            writers.forEach(RunningClient::awaitWrite);
+            cluster.awaitReady(active);
+            active.sfo.await("the replica vote is in force", Status::holdsWrites);
+        } finally {
+            System.out.println("Clients during " + description + ":");
+            writers.forEach(writer -> System.out.println("  " + writer.report(since)));
+        }
+    }
+
+    private void assertWireGuardWorks() {
+        cluster.members().forEach(member -> member.sh("umask 077; wg genkey >key"));
+        for (Node member : cluster.members()) {
+            Node peer = cluster.peerOf(member);
+            member.sh("""
+                    ip link add wg0 up type wireguard
+                    wg set wg0 private-key key listen-port 51820 peer %s endpoint %s:51820 allowed-ips 10.80.0.0/24
+                    ip address add 10.80.0.%d/24 dev wg0
+                    """.formatted(
+                    peer.sh("wg pubkey <key").strip(), peer.storageAddress(), cluster.spec.number(member.name())));
+        }
+        b.spawn("socat TCP-LISTEN:7,bind=10.80.0.12 PIPE");
+        until("b listens in the tunnel", () -> !b.sh("ss -Hltn sport = 7").isBlank());
+        assertThat(a.sh("echo hello | socat -t 60 - TCP:10.80.0.12:7")).isEqualTo("hello\n");
+        cluster.members().forEach(member -> member.sh("ip link delete wg0"));
+    }
+}
