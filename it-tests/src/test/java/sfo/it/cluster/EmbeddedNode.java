@@ -81,7 +81,10 @@ public final class EmbeddedNode extends LocalNode {
 
     @Override
     protected void switchOn() {
-        // An embedded agent switches its own host on.
+        // A member's agent switches its own host on. A witness's agent opens no host.
+        if (isWitness()) {
+            Unchecked.run(() -> world.switchOn(name()));
+        }
     }
 
     @Override
