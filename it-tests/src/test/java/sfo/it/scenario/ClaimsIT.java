@@ -53,6 +53,8 @@ class ClaimsIT extends Scenario {
         e.killAgent();
         embedded().failOver();
         JsonNode latest = b.sfo.status().claim();
+        d.sfo.awaitClaim(latest);
+        d.sfo.awaitCheck(check -> !check.codes().contains("NO-BACKUP"));
 
         b.cutPower();
         c.killAgent();
