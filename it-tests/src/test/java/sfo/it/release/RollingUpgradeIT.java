@@ -2,6 +2,7 @@ package sfo.it.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -43,7 +44,7 @@ class RollingUpgradeIT extends Scenario {
         Node second = cluster.peerOf(first);
         Release release = Release.build(released);
         release.install(cluster);
-        cluster.serve();
+        serveWithReleasedAgents();
         RunningClient writer = cluster.startWriter("records");
         writer.awaitWrite();
         cluster.failOverTo(b);
@@ -71,6 +72,18 @@ class RollingUpgradeIT extends Scenario {
         b.sfo.awaitCheck();
         first.sfo.must(create);
         writer.assertNothingLost();
+    }
+
+    /** Up to 0.2.0, a cold peer has only 5 s to accept a new group. Missing that is a timeout, not a failed assertion. */
+    private void serveWithReleasedAgents() throws TimeoutException {
+        try {
+            cluster.serve();
+        } catch (AssertionError e) {
+            if (e.toString().matches("(?s).*sfo group create .*no (answer|response) from b within 5 s.*")) {
+                throw new TimeoutException(e.getMessage());
+            }
+            throw e;
+        }
     }
 
     private void upgrade(Node node, RunningClient writer) {
