@@ -158,7 +158,9 @@ class PowerCutIT extends Scenario {
         assertWritersContinueWithoutLoss();
         cluster.startWriter(cluster.nfsWriter("async", "after")).awaitWrite();
         assertThat(hasLostWrites(unprotected)).isTrue();
-        cluster.failBack(b, "--accept-loss");
+        cluster.start();
+        cluster.awaitMirrors(b, a);
+        b.sfo.whenReady("undo demo --accept-loss");
     }
 
     private static boolean hasLostWrites(RunningClient writer) {
