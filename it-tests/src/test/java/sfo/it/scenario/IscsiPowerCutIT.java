@@ -34,7 +34,8 @@ class IscsiPowerCutIT extends Scenario {
                 cluster.startWriter(cluster.real().iscsiWriter("vm", 2, false)));
         writers.forEach(writer -> writer.awaitWrites(100));
 
-        cluster.failOverTo(b);
+        a.cutPower();
+        b.sfo.must("failover demo");
         writers.forEach(writer -> writer.awaitWrites(50));
         assertThat(identity()).isEqualTo(identity);
 

@@ -31,7 +31,8 @@ class PoolIT extends Scenario {
         writer.awaitWrites(5);
         assertThat(a.sfo.expect(5, "cdp grow tank --size 256M -y").out()).contains("next imported");
 
-        cluster.failOverTo(b);
+        a.cutPower();
+        b.sfo.must("failover demo");
         writer.awaitWrites(3);
         assertThat(b.sh("zfs get -Hpo value available demo.tank").strip())
                 .asLong()

@@ -98,7 +98,8 @@ class SnapshotsIT extends Scenario {
     @EnumSource
     void aFailedUndoLosesNothingAndTheNextOneSucceeds(Pool pool) {
         serveFrom(pool);
-        cluster.failOverTo(b, "--accept-loss");
+        a.cutPower();
+        b.sfo.must("failover demo --accept-loss");
         RunningClient writer = startWriter();
         a.failStep("mounted-volume", "apply before fail");
         restartHome();
