@@ -45,8 +45,12 @@ public sealed interface MirrorTask {
 
         /** Writes that only this replica has are never overwritten without an operator's consent (I4). */
         public Optional<String> refusal(MirrorState state) {
-            return state.sync() != Sync.SOLO || request.acceptLoss()
-                    ? Optional.empty()
+            if (state.sync() != Sync.SOLO || request.acceptLoss()) {
+                return Optional.empty();
+            }
+            // Held writes that no client learned of stop counting when a superseded primary has stepped down.
+            return state.role() == MirrorState.Role.PRIMARY
+                    ? Optional.of("it has not released the volume yet")
                     : Optional.of("the replica has writes since "
                             + state.since().orElseThrow() + " that " + request.from()
                             + " never received; to discard them, run: sfo undo " + request.group() + " --accept-loss");

@@ -177,6 +177,14 @@ class ReplicationMachineTest {
     }
 
     @Test
+    void primaryThatIsSteppingDownDoesNotSuggestAcceptingLoss() {
+        MirrorTask.Open task = new MirrorTask.Open(open(CLAIM, false));
+
+        assertThat(task.refusal(state(Role.PRIMARY, Sync.SOLO)).orElseThrow()).doesNotContain("--accept-loss");
+        assertThat(task.refusal(state(Role.IDLE, Sync.SOLO)).orElseThrow()).contains("--accept-loss");
+    }
+
+    @Test
     void readsAgainAfterAChangeDuringARead() {
         Agent b = new Agent("b", Role.SECONDARY, Sync.REPLICATING).on(new MirrorInput.Changed());
         assertThat(b.on(new MirrorInput.Changed()).effects(MirrorEffect.Read.class))
