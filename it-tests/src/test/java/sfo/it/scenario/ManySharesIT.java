@@ -49,6 +49,9 @@ class ManySharesIT extends Scenario {
         Map<String, Integer> started = new TreeMap<>();
         serve(localServers().tools("strace", "tgtd").withoutVolume());
         List<RunningClient> clients = ShareBenchmark.addShares(cluster, shares, disks);
+        a.cutPower();
+        b.sfo.awaitDryRun("failover demo");
+
         Process trace = new ProcessBuilder(
                         "strace",
                         "-f",
@@ -61,7 +64,8 @@ class ManySharesIT extends Scenario {
                         String.valueOf(b.local().pid()))
                 .redirectError(log.toFile())
                 .start();
-        a.cutPower();
+        Path status = Path.of("/proc/" + b.local().pid() + "/status");
+        until("strace is attached", () -> Files.readAllLines(status).contains("TracerPid:\t" + trace.pid()));
         b.sfo.must("failover demo");
         clients.forEach(RunningClient::awaitWrite);
         // On SIGTERM, strace stops each process in turn, and can wait for one whose disk a stopped one serves.
