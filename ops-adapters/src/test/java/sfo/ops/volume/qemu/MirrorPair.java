@@ -253,7 +253,8 @@ public final class MirrorPair {
         public void format(Volume volume, Claim claim) throws HostException {
             mirror.create(GROUP, volume, call());
             promote(volume, claim);
-            mirror.format(GROUP, volume, call());
+            // mkfs queries every mounted loop device, so it waits while other tests hold writes.
+            mirror.format(GROUP, volume, call(150));
         }
 
         public void promote(Volume volume, Claim claim) throws HostException {
