@@ -101,7 +101,7 @@ class KernelServersIT extends Scenario {
         a.sfo.must("target create demo vm --volume tank" + " --size 16M".repeat(4));
         for (Node member : cluster.members()) {
             // Unlike /run, the data disk keeps the attributes that Samba gives files.
-            String link = "cd " + member.data() + "; mkdir -p copies; ln -s $PWD/copies /run";
+            String link = "cd " + member.data() + "; mkdir -p copies archive; ln -s $PWD/copies $PWD/archive /run";
             member.sh(link);
             MachineNode.of(member).atBoot(link);
         }
@@ -109,7 +109,7 @@ class KernelServersIT extends Scenario {
                 "snap --snap --keep 2",
                 "scrub --scrub",
                 "sync --sync --path data/s1 --to /run/copies",
-                "tier --tier --path data --older-than 30 --to /run/copies")) {
+                "tier --tier --path data --older-than 30 --to /run/archive")) {
             a.sfo.must("auto create demo " + service + " --volume tank --at @monthly");
         }
         cluster.awaitReady(a);
