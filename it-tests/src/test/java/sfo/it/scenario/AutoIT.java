@@ -50,7 +50,7 @@ class AutoIT extends Scenario {
         createMonthly("offsite --sync --to rsync://10.77.0.12/copy");
         a.sfo.must("auto create demo home --sync --volume tank --at @hourly --to a:/srv/copy");
         a.sh(IN_DATA + "echo old >old; touch -d 2020-01-01 old; echo young >young; sync -f .");
-        assertThat(b.sfo.text("plan demo")).contains("Start 5 auto-services");
+        until("b plans every service", () -> b.sfo.text("plan demo").contains("Start 5 auto-services"));
 
         run(a, "nightly");
         assertScrubFindsDamageUntilAResync();

@@ -45,6 +45,7 @@ class SnapshotsIT extends Scenario {
         cluster.createGroup();
         a.sfo.must("cdp create demo/tank " + (zfs ? "--zfs pool" : "--btrfs " + POOL) + "/tank");
         a.sfo.must("share create demo s --smb --guest --volume tank");
+        until("b plans the share", () -> b.sfo.run("plan demo").out().contains("servers.smb"));
         cluster.awaitMirrors(a, b);
     }
 
