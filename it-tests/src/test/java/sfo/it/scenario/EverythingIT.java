@@ -116,9 +116,6 @@ class EverythingIT extends Scenario {
     }
 
     private static void runServices(Node active) {
-        until(
-                "the services have started",
-                () -> !active.sfo.must("auto list").out().contains("RESUMING"));
         SERVICES.forEach(service -> active.sfo.must("auto run demo", service));
     }
 

@@ -96,7 +96,6 @@ class RestoreIT extends Scenario {
         a.sfo.must("cdp create demo/docs --size 16M");
         a.sfo.must("auto create demo nightly --snap --volume docs --at @monthly --keep 1");
         a.sfo.must("auto create demo offsite --sync --volume docs --at @monthly --delete --to " + vault);
-        until("the services have started", () -> !a.sfo.must("auto list").out().contains("RESUMING"));
         a.sfo.must("auto run nightly");
     }
 }
