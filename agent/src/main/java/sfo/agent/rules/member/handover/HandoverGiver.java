@@ -15,6 +15,7 @@ import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.election.ElectionMachine;
 import sfo.agent.rules.member.handover.GiverState.Fence;
+import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
@@ -27,6 +28,7 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
@@ -60,6 +62,7 @@ public final class HandoverGiver {
     private final DecisionContext context;
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
+    private final HealthMachine health;
     private final LeaseMachine lease;
     private final Claims claims;
     private final ElectionMachine election;
@@ -72,6 +75,7 @@ public final class HandoverGiver {
             GiverMemory memory,
             LivenessMachine liveness,
             LocalReplicas replicas,
+            HealthMachine health,
             LeaseMachine lease,
             Claims claims,
             ElectionMachine election) {
@@ -81,6 +85,7 @@ public final class HandoverGiver {
         this.backupDueAt = memory.backupDueAt();
         this.liveness = liveness;
         this.replicas = replicas;
+        this.health = health;
         this.lease = lease;
         this.claims = claims;
         this.election = election;
@@ -368,7 +373,12 @@ public final class HandoverGiver {
         }
         return context.me().fenceAgent(expired.offer().receiver()).isEmpty()
                 && group.autoFailover().isEmpty()
-                && !((expired.mayLackWrites() || SpareRules.hasSpare(group)) && isMirrorLost());
+                && !((expired.mayLackWrites() || SpareRules.hasSpare(group) || hasFailedLink()) && isMirrorLost());
+    }
+
+    /** The receiver may then have served clients for a long time without being heard here (I4). */
+    private boolean hasFailedLink() {
+        return health.faults().stream().anyMatch(fault -> fault.kind() == Fault.Kind.LINK);
     }
 
     private boolean isMirrorLost() {
