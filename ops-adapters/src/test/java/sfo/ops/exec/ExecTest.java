@@ -71,7 +71,8 @@ class ExecTest {
 
     @Test
     void killsAChildThatKeepsTheOutputOpen() throws Exception {
-        String awaitsChild = "while ! [ -e \"$0\" ]; do sleep 0.01; done";
+        // The JDK closes the pipes of a process that exits before anything reads them, so the shell must outlive that.
+        String awaitsChild = "while ! [ -e \"$0\" ]; do sleep 0.01; done; sleep 1";
         assertThatThrownBy(() -> shell(call(), FORKS + awaitsChild))
                 .isInstanceOf(HostException.class)
                 .hasMessageContaining("keeping its output open");
