@@ -419,7 +419,8 @@ final class Host {
                 || was.get("served").equals("yes")
                 || step.resource() instanceof Resource.PrimaryVolume) {
             resources.remove(title);
-        } else {
+        } else if (!(step.resource() instanceof Resource.GroupHost)) {
+            // GroupHostAdapter leaves an earlier namespace alone, and does not create it again after a reboot.
             resources.put(title, was);
         }
         changed();
