@@ -26,6 +26,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.network.Namespace;
+import sfo.ops.volume.fs.FileSystems;
 import sfo.protocol.plan.Resource;
 import sfo.testing.KernelSupport;
 import sfo.testing.SimulatedDisk;
@@ -153,9 +154,23 @@ public abstract class Sandbox {
                 EXEC.need(call(), arguments(in(namespace), "ip", "-batch", "-"), String.join("\n", commands) + "\n"));
     }
 
+    /** @param type the type of file system, optionally followed by options for mkfs */
+    public static void mkfs(String type, Object... devices) {
+        List<String> argv = arguments(List.of(("mkfs." + type + " -q").split(" ")), List.of(devices));
+        Assertions.assertDoesNotThrow(() -> FileSystems.runMkfs(EXEC, argv, call(300)));
+    }
+
+    /** Creates a file that contains a new file system. */
+    public final Path newImage(String name, String type, int mebibytes) {
+        sh("mkdir -p $(dirname $0); truncate -s $1M $0", name, mebibytes);
+        mkfs(type, dir.resolve(name));
+        return dir.resolve(name);
+    }
+
     /** Mounts a new file system at {@code name}. Its image is {@code name.img}. */
     public final Path mountNew(String name, String type, int mebibytes) {
-        sh("mkdir -p $0; truncate -s $2M $0.img; mkfs.$1 -q $0.img; mount -o loop $0.img $0", name, type, mebibytes);
+        newImage(name + ".img", type, mebibytes);
+        sh("mount --mkdir -o loop $0.img $0", name);
         return dir.resolve(name);
     }
 

@@ -22,7 +22,26 @@ public final class FileSystems {
     /** The versions from 1.47 on. */
     private static final Pattern PREZEROED_SINCE = Pattern.compile("mke2fs (1\\.(4[7-9]|[5-9]\\d)|[2-9])\\.");
 
+    private static final int MKFS_ATTEMPTS = 5;
+
     private FileSystems() {}
+
+    /**
+     * Before it writes, mkfs.btrfs examines every mounted loop device, and fails if an unrelated one is detached at that
+     * moment. Only its message shows this cause. It is then run again.
+     */
+    public static void runMkfs(Exec exec, List<String> argv, Call call) throws HostException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                exec.need(call, argv, "");
+                return;
+            } catch (HostException e) {
+                if (attempt == MKFS_ATTEMPTS || !String.valueOf(e.getMessage()).contains("cannot check mount status")) {
+                    throw e;
+                }
+            }
+        }
+    }
 
     /**
      * Like {@link #make}, but keeps an existing file system of the same type with its data. An existing pool is never
@@ -59,7 +78,7 @@ public final class FileSystems {
                     case ZFS -> throw new IllegalArgumentException("a ZFS pool is not created with mkfs");
                 });
         argv.add(disk.toString());
-        exec.need(call, argv, "");
+        runMkfs(exec, argv, call);
         try {
             Files.createDirectories(point);
             Mounts.mount(exec, disk, type, point, call);

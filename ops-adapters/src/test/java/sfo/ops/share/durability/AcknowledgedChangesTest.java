@@ -100,7 +100,9 @@ class AcknowledgedChangesTest extends Sandbox {
             survivorsZfs = ZfsDaemon.start(this, "b").within();
             run(zfs, "zpool", "create", "-m", "/vol", "-R", dir, "tank", disk.attachFile(argv -> argv));
         } else {
-            sh("mkfs.$0 -q $1; mount -o noatime $1 vol", fileSystem, disk.attachDevice(argv -> argv));
+            var device = disk.attachDevice(argv -> argv);
+            mkfs(fileSystem, device);
+            sh("mount -o noatime $0 vol", device);
             atEnd(() -> run("umount", "--lazy", host.volume));
             // zfs-fuse has no extended attributes.
             options.put("vfs objects", "acl_xattr streams_xattr");

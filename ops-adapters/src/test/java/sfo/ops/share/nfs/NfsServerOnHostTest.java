@@ -233,7 +233,8 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
     void aHandleGoesStaleOnABtrfsSnapshotReplicaUntilTheClientRemounts() throws Exception {
         requireBtrfs();
         NfsServer server = host.nfsServer(nfs("one", 1, "one"));
-        sh("for p in p1 p2; do truncate -s 256M $p.img; mkfs.btrfs -q $p.img; mkdir $p; mount $p.img $p; done");
+        mountNew("p1", "btrfs", 256);
+        mountNew("p2", "btrfs", 256);
         sh("btrfs subvolume create p1/tank; cp -a vol/one p1/tank; mount --bind p1/tank vol");
         adapter("a").apply(server, call());
         host.open();

@@ -39,7 +39,8 @@ class BusyMountsTest extends Sandbox {
     }
 
     private void mount(String type, String point) throws Exception {
-        sh("truncate -s 300M disk; mkfs.%s -q disk; mount -o loop disk %s".formatted(type, point));
+        newImage("disk", type, 300);
+        sh("mount -o loop disk " + point);
     }
 
     private List<String> holders() throws Exception {

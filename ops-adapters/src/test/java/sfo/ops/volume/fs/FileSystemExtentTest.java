@@ -13,10 +13,9 @@ import sfo.testing.HostTest;
 @HostTest
 class FileSystemExtentTest extends Sandbox {
     @ParameterizedTest
-    @ValueSource(strings = {"mkfs.ext4 -b 1024", "mkfs.ext4 -b 4096 -O 64bit", "mkfs.xfs", "mkfs.btrfs"})
-    void isTheSizeOfTheFileSystemNotOfItsDevice(String mkfs) throws Exception {
-        Path image = dir.resolve("image");
-        sh("truncate -s 320M image; " + mkfs + " -q image; truncate -s 400M image");
+    @ValueSource(strings = {"ext4 -b 1024", "ext4 -b 4096 -O 64bit", "xfs", "btrfs"})
+    void isTheSizeOfTheFileSystemNotOfItsDevice(String type) throws Exception {
+        Path image = sparseFile(newImage("image", type, 320), 400 << 20);
         assertThat(FileSystemExtent.of(image)).hasValue(320 << 20);
     }
 

@@ -49,7 +49,7 @@ class DamagedStorageTest extends Sandbox {
         Path image = pair.image("a");
         Path own = Files.move(image, dir.resolve("own"));
         new Backing(image, volume).make();
-        run("mkfs." + type.name().toLowerCase(Locale.ROOT), "-q", image);
+        mkfs(type.name().toLowerCase(Locale.ROOT), image);
         assertThatThrownBy(() -> pair.a.promote(volume, claim)).hasMessageContaining("is not the disk");
         assertThat(identity).doesNotExist();
 

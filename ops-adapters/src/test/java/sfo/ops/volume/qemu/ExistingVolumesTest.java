@@ -60,8 +60,8 @@ class ExistingVolumesTest extends Sandbox {
 
     private void fill(String type) throws HostException {
         int mebibytes = Map.of("xfs", 300, "btrfs", 128).getOrDefault(type, 96);
-        sh("truncate -s %dM old.img; mkfs.%s -q old.img; mount old.img hand; cp letter hand; umount hand"
-                .formatted(mebibytes, type));
+        newImage("old.img", type, mebibytes);
+        sh("mount old.img hand; cp letter hand; umount hand");
     }
 
     private Path attach(String options) {
@@ -198,7 +198,8 @@ class ExistingVolumesTest extends Sandbox {
         assertRefused(image, "no recognizable file system", "omit --keep-data");
         sh("mkswap old.img");
         assertRefused(image, "holds swap", "expected ext4");
-        sh("truncate -s 256M one two; mkfs.btrfs -q -d single -m single one two");
+        sh("truncate -s 256M one two");
+        mkfs("btrfs -d single -m single", dir.resolve("one"), dir.resolve("two"));
         assertRefused(dir.resolve("one"), "one of 2 devices");
         sh("mkfs.ext4 -qF old.img; truncate -s 64M old.img");
         assertRefused(image, "cannot read the file system");

@@ -36,7 +36,7 @@ class BtrfsSnapshotsTest extends SnapshotMirrorContract {
         Path root = Files.createDirectories(folder.resolve(appliance).resolve("pool"));
         Path image = folder.resolve(appliance + ".img");
         sparseFile(image, 256 << 20);
-        run("mkfs.btrfs", "-q", image);
+        mkfs("btrfs", image);
         run("mount", "-o", "loop", image, root);
         return new Btrfs(root);
     }
