@@ -312,28 +312,15 @@ public record GroupDefinition(
 
     /** A copy whose version is {@code other + 1}. */
     public GroupDefinition above(long other) {
-        return with(
-                other + 1, terms(), former, interfaces, volumes, shares, targets, services, patterns, byKernel, domain);
+        return next(draft -> draft.version = other + 1);
     }
 
     public GroupDefinition withInterfaces(List<FailoverInterface> changed) {
-        return with(
-                version + 1, terms(), former, changed, volumes, shares, targets, services, patterns, byKernel, domain);
+        return next(draft -> draft.interfaces = changed);
     }
 
     public GroupDefinition withVolumes(List<Volume> changed) {
-        return with(
-                version + 1,
-                terms(),
-                former,
-                interfaces,
-                changed,
-                shares,
-                targets,
-                services,
-                patterns,
-                byKernel,
-                domain);
+        return next(draft -> draft.volumes = changed);
     }
 
     /** The IDs of the NFS exports that {@code changed} omits are retired. */
@@ -358,116 +345,23 @@ public record GroupDefinition(
     }
 
     public GroupDefinition withTargets(List<IscsiTarget> changed) {
-        return with(
-                version + 1,
-                terms(),
-                former,
-                interfaces,
-                volumes,
-                shares,
-                changed,
-                services,
-                patterns,
-                byKernel,
-                domain);
+        return next(draft -> draft.targets = changed);
     }
 
     public GroupDefinition withServices(List<AutoService> changed) {
-        return with(
-                version + 1,
-                terms(),
-                former,
-                interfaces,
-                volumes,
-                shares,
-                targets,
-                changed,
-                patterns,
-                byKernel,
-                domain);
+        return next(draft -> draft.services = changed);
     }
 
     public GroupDefinition withPatterns(List<String> changed) {
-        return with(
-                version + 1,
-                terms(),
-                former,
-                interfaces,
-                volumes,
-                shares,
-                targets,
-                services,
-                changed,
-                byKernel,
-                domain);
+        return next(draft -> draft.patterns = changed);
     }
 
     public GroupDefinition withByKernel(List<KernelServer> changed) {
-        return with(
-                version + 1,
-                terms(),
-                former,
-                interfaces,
-                volumes,
-                shares,
-                targets,
-                services,
-                patterns,
-                changed,
-                domain);
+        return next(draft -> draft.byKernel = changed);
     }
 
     public GroupDefinition withDomain(Optional<Domain> changed) {
-        return with(
-                version + 1,
-                terms(),
-                former,
-                interfaces,
-                volumes,
-                shares,
-                targets,
-                services,
-                patterns,
-                byKernel,
-                changed);
-    }
-
-    private GroupDefinition with(
-            long itsVersion,
-            Terms terms,
-            Optional<Terms> before,
-            List<FailoverInterface> itsInterfaces,
-            List<Volume> itsVolumes,
-            List<Share> itsShares,
-            List<IscsiTarget> itsTargets,
-            List<AutoService> itsServices,
-            List<String> itsPatterns,
-            List<KernelServer> itsByKernel,
-            Optional<Domain> itsDomain) {
-        return new GroupDefinition(
-                name,
-                itsVersion,
-                terms.home(),
-                terms.members(),
-                itsInterfaces,
-                itsVolumes,
-                itsShares,
-                terms.lease(),
-                terms.witnesses(),
-                before,
-                itsTargets,
-                itsServices,
-                itsPatterns,
-                itsByKernel,
-                itsDomain,
-                maintenance.stream().filter(terms.members()::contains).toList(),
-                users,
-                retiredExportId,
-                replicas,
-                autoFailover,
-                drills,
-                units,
-                servers);
+        return next(draft -> draft.domain = changed);
     }
 
     /** The next version, in which {@code member} is in maintenance or is not. */
@@ -510,6 +404,16 @@ public record GroupDefinition(
 
     /** The fields that {@link #next} can change. */
     private final class Draft {
+        long version = version() + 1;
+        Terms terms = terms();
+        Optional<Terms> former = former();
+        List<FailoverInterface> interfaces = interfaces();
+        List<Volume> volumes = volumes();
+        List<IscsiTarget> targets = targets();
+        List<AutoService> services = services();
+        List<String> patterns = patterns();
+        List<KernelServer> byKernel = byKernel();
+        Optional<Domain> domain = domain();
         List<Share> shares = shares();
         List<String> maintenance = maintenance();
         List<GroupUser> users = users();
@@ -519,6 +423,13 @@ public record GroupDefinition(
         Optional<DrillSchedule> drills = drills();
         List<String> units = units();
         Optional<ServerSettings> servers = servers();
+
+        void setTerms(Terms current, Optional<Terms> previous) {
+            terms = current;
+            former = previous;
+            maintenance =
+                    maintenance.stream().filter(current.members()::contains).toList();
+        }
     }
 
     private GroupDefinition next(Consumer<Draft> change) {
@@ -526,20 +437,20 @@ public record GroupDefinition(
         change.accept(draft);
         return new GroupDefinition(
                 name,
-                version + 1,
-                home,
-                members,
-                interfaces,
-                volumes,
+                draft.version,
+                draft.terms.home(),
+                draft.terms.members(),
+                draft.interfaces,
+                draft.volumes,
                 draft.shares,
-                lease,
-                witnesses,
-                former,
-                targets,
-                services,
-                patterns,
-                byKernel,
-                domain,
+                draft.terms.lease(),
+                draft.terms.witnesses(),
+                draft.former,
+                draft.targets,
+                draft.services,
+                draft.patterns,
+                draft.byKernel,
+                draft.domain,
                 draft.maintenance,
                 draft.users,
                 draft.retiredExportId,
@@ -557,18 +468,13 @@ public record GroupDefinition(
     /** A copy with only these quorum settings, and without the NICs and backings of former members. */
     public GroupDefinition on(Terms chosen) {
         Terms terms = chosen.or(home, members);
-        return with(
-                version,
-                terms,
-                Optional.empty(),
-                interfaces.stream().map(i -> i.of(terms.members())).toList(),
-                volumes.stream().map(v -> v.of(terms.members())).toList(),
-                shares,
-                targets,
-                services,
-                patterns,
-                byKernel,
-                domain);
+        return next(draft -> {
+            draft.version = version;
+            draft.setTerms(terms, Optional.empty());
+            draft.interfaces =
+                    interfaces.stream().map(i -> i.of(terms.members())).toList();
+            draft.volumes = volumes.stream().map(v -> v.of(terms.members())).toList();
+        });
     }
 
     /**
@@ -580,18 +486,7 @@ public record GroupDefinition(
         Terms terms = wanted.or(home, members);
         return terms.equals(before)
                 ? on(before).above(version)
-                : with(
-                        version + 1,
-                        terms,
-                        Optional.of(before.besides(terms)),
-                        interfaces,
-                        volumes,
-                        shares,
-                        targets,
-                        services,
-                        patterns,
-                        byKernel,
-                        domain);
+                : next(draft -> draft.setTerms(terms, Optional.of(before.besides(terms))));
     }
 
     /** Completes a change of the quorum settings by dropping the former ones. */
