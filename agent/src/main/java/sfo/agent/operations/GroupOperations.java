@@ -1,15 +1,15 @@
 package sfo.agent.operations;
 
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
+import sfo.agent.rules.definition.GroupSetting;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
-import sfo.protocol.model.ServerSettings;
 
 /** Creates, changes and destroys groups. */
 public interface GroupOperations {
@@ -38,12 +38,9 @@ public interface GroupOperations {
     /** Switches the group between the kernel's server and the user-space one. */
     CompletionStage<Answer> byKernel(String group, KernelServer server, boolean wanted, Requests.Operator by);
 
-    /** Restarts the servers whose settings change. */
-    CompletionStage<Answer> changeServers(String group, UnaryOperator<ServerSettings> change, Requests.Operator by);
+    /** Restarts the servers whose settings change. Turning automatic failover on also resumes it after it has stopped. */
+    CompletionStage<Answer> changeSettings(String group, Map<GroupSetting, String> values, Requests.Operator by);
 
     /** Stops discovering storage that matches the pattern. */
     CompletionStage<Answer> forgetPattern(String group, String pattern, Requests.Operator by);
-
-    /** Turning it on also ends a stop after a failed attempt or repeated failovers. */
-    CompletionStage<Answer> setAutoFailover(String group, boolean on, Requests.Operator by);
 }

@@ -39,6 +39,7 @@ import sfo.agent.operations.UserOperations;
 import sfo.agent.operations.UserOperations.Password;
 import sfo.agent.operations.UserOperations.UserView;
 import sfo.agent.operations.VolumeOperations;
+import sfo.agent.rules.definition.GroupSetting;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExistingData;
@@ -49,7 +50,6 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Claim;
-import sfo.protocol.model.DrillSchedule;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.GroupUser;
@@ -62,7 +62,6 @@ import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
-import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
@@ -429,8 +428,8 @@ public final class FakeOperations
     }
 
     @Override
-    public CompletionStage<Answer> changeServers(String g, UnaryOperator<ServerSettings> change, Requests.Operator by) {
-        return act(change.apply(ServerSettings.DEFAULT), by, news -> {});
+    public CompletionStage<Answer> changeSettings(String g, Map<GroupSetting, String> values, Requests.Operator by) {
+        return act(values, by);
     }
 
     @Override
@@ -678,16 +677,6 @@ public final class FakeOperations
     @Override
     public CompletionStage<Answer> drill(String g, Consumer<Progress> listener) {
         return note("drill " + g, outcome);
-    }
-
-    @Override
-    public CompletionStage<Answer> scheduleDrills(String g, Optional<DrillSchedule> schedule, Requests.Operator by) {
-        return act("drills " + g + " " + schedule.map(DrillSchedule::schedule).orElse("off"), by);
-    }
-
-    @Override
-    public CompletionStage<Answer> setAutoFailover(String g, boolean on, Requests.Operator by) {
-        return act("auto-failover " + g + " " + on, by);
     }
 
     @Override

@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import sfo.agent.rules.definition.GroupSetting;
 import sfo.config.load.SettingsKey;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.Reason;
@@ -50,6 +51,15 @@ class ReferencePagesTest {
             sections.put(area.title(), table(List.of("Key", "Default", "Meaning"), rows));
         }
         assertUpToDate("settings.md", sections);
+    }
+
+    @Test
+    void groupFilesPageIsUpToDate() throws IOException {
+        List<List<String>> rows = Stream.of(GroupSetting.values())
+                .map(setting -> List.of(code(setting.key), code(setting.type.label()), code(setting.defaultValue)))
+                .toList();
+        assertUpToDate(
+                "../operate/group-files.md", Map.of("settings", table(List.of("Setting", "Value", "Default"), rows)));
     }
 
     @Test

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import sfo.agent.rules.definition.GroupSetting;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Cidr;
-import sfo.protocol.model.DrillSchedule;
 import sfo.protocol.model.Engine;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
@@ -21,7 +21,6 @@ import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Route;
-import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
@@ -34,17 +33,18 @@ public final class GroupExport {
     }
 
     public static Map<String, Object> of(GroupDefinition group) {
-        return new Entry()
+        Entry entry = new Entry()
                 .put("group", group.name())
                 .put("members", group.members())
                 .put("home", group.home())
                 .put("witnesses", group.witnesses())
-                .put("lease", group.lease().map(Lease::seconds).orElse(0))
-                .put("auto-failover", group.autoFailover().isPresent())
-                .put("drill", group.drills().map(DrillSchedule::schedule).orElse(""))
-                .put("durability", group.serverSettings().relaxed() ? "relaxed" : "")
-                .putUnless("nfs-lease", group.serverSettings().nfsLease(), ServerSettings.DEFAULT.nfsLease())
-                .put("kernel", group.byKernel().stream().map(KernelServer::word).toList())
+                .put("lease", group.lease().map(Lease::seconds).orElse(0));
+        for (GroupSetting setting : GroupSetting.changedIn(group)) {
+            entry.values.put(setting.key, setting.type.toFile(setting.valueIn(group)));
+        }
+        return entry.put(
+                        "kernel",
+                        group.byKernel().stream().map(KernelServer::word).toList())
                 .put("units", group.units())
                 .put("interfaces", each(group.interfaces(), GroupExport::of))
                 .put("volumes", each(group.volumes(), GroupExport::of))

@@ -1,53 +1,32 @@
 package sfo.agent.cli.apply;
 
+import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.stream.Stream;
 import sfo.agent.cli.apply.ApplyPlan.Action;
 import sfo.agent.rules.definition.DefinitionRules;
-import sfo.agent.rules.definition.ProtectionRules;
-import sfo.agent.rules.definition.Timetable;
+import sfo.agent.rules.definition.GroupSetting;
 import sfo.agent.rules.definition.UnitRules;
 import sfo.config.load.Section;
-import sfo.protocol.model.AutoFailover;
-import sfo.protocol.model.DrillSchedule;
-import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Names;
-import sfo.protocol.model.ServerSettings;
 
 /** Plans the changes of a group's single settings, and of its systemd units. */
 record SettingsPlanner(ApplyPlan plan, Section file) {
     /** Automatic failover goes off before the changes that it rules out. */
     void planFirst() {
-        Optional<Boolean> automatic = Values.flag(file, "auto-failover");
-        if (!automatic.orElse(false)) {
-            set(
-                    "auto-failover",
-                    plan.draft.autoFailover().isPresent() ? "on" : "off",
-                    automatic.map(off -> "off"),
-                    "off",
-                    off -> plan.draft.withAutoFailover(Optional.empty()));
+        if (!wantsAutoFailover()) {
+            set(GroupSetting.AUTO_FAILOVER);
         }
     }
 
     void planServers() {
-        ServerSettings servers = plan.draft.serverSettings();
-        set(
-                "durability",
-                servers.relaxed() ? "relaxed" : "strict",
-                file.value("durability", Values.word("strict", "relaxed")),
-                "strict",
-                any -> plan.draft);
-        set(
-                "nfs-lease",
-                servers.nfsLease(),
-                file.value(
-                        "nfs-lease",
-                        text -> servers.withNfsLease(Values.number(text)).nfsLease()),
-                ServerSettings.DEFAULT.nfsLease(),
-                any -> plan.draft);
+        Stream.of(GroupSetting.values())
+                .filter(setting -> !setting.hasPreconditions())
+                .forEach(this::set);
         List<KernelServer> wanted = file.values("kernel", KernelServer::parse);
         for (KernelServer server : KernelServer.values()) {
             String object = "kernel server " + server.word();
@@ -76,32 +55,26 @@ record SettingsPlanner(ApplyPlan plan, Section file) {
                 plan.run(new Arguments("service add", plan.name, unit));
             }
         }
-        set(
-                "drill",
-                plan.draft.drills().map(DrillSchedule::schedule).orElse("off"),
-                file.value("drill", this::schedule),
-                "off",
-                any -> plan.draft);
-        if (Values.flag(file, "auto-failover").orElse(false)) {
-            set(
-                    "auto-failover",
-                    plan.draft.autoFailover().isPresent() ? "on" : "off",
-                    Optional.of("on"),
-                    "off",
-                    on -> ProtectionRules.withAutoFailover(plan.draft, Optional.of(AutoFailover.on(plan.site.now()))));
+        set(GroupSetting.DRILL);
+        if (wantsAutoFailover()) {
+            set(GroupSetting.AUTO_FAILOVER);
         }
     }
 
-    private String schedule(String text) {
-        if (!text.equals("off") && Timetable.next(text, "UTC", plan.site.now()).isEmpty()) {
-            throw new Invalid("drill", text, "a schedule with a date that exists");
-        }
-        return text;
+    private boolean wantsAutoFailover() {
+        return read(GroupSetting.AUTO_FAILOVER).equals(Optional.of("on"));
     }
 
-    /** @param key also the option of {@code sfo group set} */
-    private <T> void set(String key, T current, Optional<T> given, T standard, Function<T, GroupDefinition> change) {
-        T wanted = given.orElse(standard);
+    private Optional<String> read(GroupSetting setting) {
+        return file.value(
+                setting.key, text -> setting.type.parse(setting.key, setting.type.fromFile(text), plan.site.now()));
+    }
+
+    private void set(GroupSetting setting) {
+        String key = setting.key;
+        String current = setting.valueIn(plan.draft);
+        Optional<String> given = read(setting);
+        String wanted = given.orElse(setting.defaultValue);
         if (wanted.equals(current) || (given.isEmpty() && !plan.removes(key + " " + current))) {
             return;
         }
@@ -109,7 +82,8 @@ record SettingsPlanner(ApplyPlan plan, Section file) {
             plan.differs(Action.UPDATE, key, current + " -> " + wanted);
         }
         try {
-            plan.draft = change.apply(wanted);
+            plan.draft = GroupSetting.apply(
+                    plan.draft, Map.of(setting, wanted), plan.site.now().atZone(ZoneOffset.UTC));
         } catch (Invalid e) {
             file.problem(key, String.valueOf(e.getMessage()).replaceFirst(".*?: expected ", ""));
         }

@@ -1,9 +1,12 @@
 package sfo.agent.cli.group;
 
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -15,16 +18,14 @@ import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.Render;
 import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.definition.GroupSetting;
 import sfo.agent.rules.definition.InterfaceRules;
-import sfo.agent.rules.definition.ProtectionRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
-import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
-import sfo.protocol.model.Invalid;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
@@ -74,25 +75,18 @@ public final class GroupCommands extends CommandGroup {
         @picocli.CommandLine.Mixin
         GroupForm form = new GroupForm();
 
-        @Option(
-                names = "--auto-failover",
-                paramLabel = "on|off",
-                description =
-                        "Let the standby fail over by itself. This needs three voters, and a lease or a fence device on every member. Default: off.")
-        String autoFailover = "off";
+        @picocli.CommandLine.Mixin
+        SettingsForm settings = new SettingsForm(GroupSetting.AUTO_FAILOVER);
 
         @Override
         protected Answer run() {
             GroupDraft draft = new GroupWizard(session(), yes).complete(name, form);
             GroupDefinition group = draft.checked();
-            if (!List.of("on", "off").contains(autoFailover)) {
-                throw new Invalid("--auto-failover", autoFailover, "on or off");
-            }
-            boolean automatic = autoFailover.equals("on");
-            if (automatic) {
-                ProtectionRules.withAutoFailover(
-                        group, Optional.of(AutoFailover.on(session().now())));
-            }
+            Map<GroupSetting, String> values = settings.values(session().now());
+            boolean automatic = GroupSetting.apply(
+                            group, values, session().now().atZone(ZoneOffset.UTC))
+                    .autoFailover()
+                    .isPresent();
             session().console.err(Render.summary(group, session().console.width()));
             draft.notes().forEach(note -> session().console.err(note + "\n"));
             if (!session().confirmed("Create group " + group.name() + "?", yes)) {
@@ -107,7 +101,10 @@ public final class GroupCommands extends CommandGroup {
 
         /** Makes the same change, with the same checks, as {@code sfo group set --auto-failover on}. */
         private Answer withAutoFailover(String group, Answer created) {
-            Answer set = session().await(operations().groups().setAutoFailover(group, true, operator()));
+            Answer set = session()
+                    .await(operations()
+                            .groups()
+                            .changeSettings(group, Map.of(GroupSetting.AUTO_FAILOVER, "on"), operator()));
             return set.exit() == ExitCode.DONE
                     ? new Answer(ExitCode.DONE, created.text() + "\n" + set.text(), created.reasons(), created.body())
                     : new Answer(
@@ -181,6 +178,9 @@ public final class GroupCommands extends CommandGroup {
                 "  sfo group set g1 --no-pattern 'drbd:web-*'"
             })
     static final class SetVerb extends Subcommand {
+        private static final String SETTINGS =
+                Stream.of(GroupSetting.values()).map(GroupSetting::option).collect(Collectors.joining(", "));
+
         @Parameters(arity = "0..1", paramLabel = "GROUP", description = "The group's name.")
         @Nullable
         String name;
@@ -206,10 +206,10 @@ public final class GroupCommands extends CommandGroup {
         InterfaceForm network = new InterfaceForm();
 
         @picocli.CommandLine.Mixin
-        ProtectionForm protection = new ProtectionForm();
+        ReplicaForm replica = new ReplicaForm();
 
         @picocli.CommandLine.Mixin
-        ServerForm servers = new ServerForm();
+        SettingsForm settings = new SettingsForm(GroupSetting.values());
 
         @Option(
                 names = "--lease",
@@ -267,8 +267,10 @@ public final class GroupCommands extends CommandGroup {
             if (override != null && lease == null && more.isEmpty() && fewer.isEmpty()) {
                 throw new Session.Usage("--override requires --lease, --witness or --no-witness");
             }
-            long alone = protection.changes()
-                    + (servers.isGiven() ? 1 : 0)
+            Map<GroupSetting, String> values = settings.values(session().now());
+            boolean combinable = values.keySet().stream().noneMatch(GroupSetting::hasPreconditions);
+            long alone = (replica.isGiven() ? 1 : 0)
+                    + (combinable ? Math.min(1, values.size()) : values.size())
                     + Stream.of(pattern, kernel, noKernel)
                             .filter(Objects::nonNull)
                             .count();
@@ -284,13 +286,14 @@ public final class GroupCommands extends CommandGroup {
             }
             if (alone > 0 && (alone > 1 || mac != null || lease != null || !more.isEmpty() || !fewer.isEmpty())) {
                 throw new Session.Usage(
-                        "--replica, --auto-failover, --drill, --durability, --nfs-lease, --no-pattern, --kernel and --no-kernel cannot be combined with other changes; make one change at a time");
+                        "--replica, " + SETTINGS
+                                + ", --no-pattern, --kernel and --no-kernel cannot be combined with other changes; make one change at a time");
             }
-            if (protection.changes() > 0) {
-                return protection.submit(this, group);
+            if (replica.isGiven()) {
+                return replica.submit(this, group);
             }
-            if (servers.isGiven()) {
-                return servers.submit(this, group);
+            if (!values.isEmpty()) {
+                return session().await(operations().groups().changeSettings(group.name(), values, operator()));
             }
             String server = kernel == null ? noKernel : kernel;
             if (server != null) {
@@ -366,7 +369,7 @@ public final class GroupCommands extends CommandGroup {
             if (mac == null && !session().console.canAsk()) {
                 throw new Session.Usage(
                         "nothing to change: expected -m MAC, --address, --gateway, --route, --nic, --lease, --witness,"
-                                + " --no-witness, --replica, --auto-failover, --drill, --kernel, --no-kernel or --no-pattern");
+                                + " --no-witness, --replica, " + SETTINGS + ", --kernel, --no-kernel or --no-pattern");
             }
             String given = mac == null || mac.isEmpty() ? askedMac(chosen) : mac;
             MacChoice choice = GroupDraft.mac(given, group.name(), chosen.slot(), group.members());

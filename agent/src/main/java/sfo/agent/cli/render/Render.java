@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import sfo.agent.rules.definition.GroupSetting;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
@@ -125,10 +126,7 @@ public final class Render {
             table.row("witnesses", String.join(", ", group.witnesses()));
         }
         group.lease().ifPresent(lease -> table.row("lease", lease(lease)));
-        if (group.servers().isPresent()) {
-            table.row("durability", group.serverSettings().relaxed() ? "relaxed" : "strict")
-                    .row("NFSv4 lease", group.serverSettings().nfsLease() + " s");
-        }
+        GroupSetting.changedIn(group).forEach(setting -> table.row(setting.key, setting.valueIn(group)));
         group.former().ifPresent(former -> table.row("previously", former(former)));
         group.volumes().forEach(v -> table.row("volume", v.name() + ", " + MirrorTable.size(v)));
         group.domain()

@@ -1,31 +1,35 @@
 package sfo.agent.operations.local.group;
 
 import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.GroupOperations;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
-import sfo.agent.rules.definition.ProtectionRules;
+import sfo.agent.rules.definition.GroupSetting;
+import sfo.agent.rules.definition.Timetable;
+import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
-import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
-import sfo.protocol.model.ServerSettings;
 
 /** Validates changes to groups with all members, and passes them to the group's actor. */
 public final class LocalGroups implements GroupOperations {
@@ -121,35 +125,38 @@ public final class LocalGroups implements GroupOperations {
     }
 
     @Override
-    public CompletionStage<Answer> changeServers(String group, UnaryOperator<ServerSettings> settings, Operator by) {
-        UnaryOperator<GroupDefinition> change = d -> d.withServerSettings(settings.apply(d.serverSettings()));
-        return access.ifPossible(group, change, now -> {
-            ServerSettings changed = settings.apply(now.serverSettings());
-            String done = "group " + group + " has " + (changed.relaxed() ? "relaxed" : "strict")
-                    + " durability and an NFSv4 lease of " + changed.nfsLease() + " s";
-            return access.change(group, change, done, by);
-        });
-    }
-
-    @Override
     public CompletionStage<Answer> forgetPattern(String group, String pattern, Operator by) {
         return access.change(
                 group, d -> DefinitionRules.withoutPattern(d, pattern), "pattern " + pattern + " was removed", by);
     }
 
     @Override
-    public CompletionStage<Answer> setAutoFailover(String group, boolean on, Operator by) {
-        Optional<AutoFailover> setting =
-                Optional.of(AutoFailover.on(Instant.now())).filter(it -> on);
-        UnaryOperator<GroupDefinition> change = d -> ProtectionRules.withAutoFailover(d, setting);
-        Supplier<CompletionStage<Answer>> store = () ->
-                access.change(group, change, "automatic failover of group " + group + " is " + (on ? "on" : "off"), by);
-        return on
-                ? access.ifPossible(
-                        group,
-                        change,
-                        now -> access.prerequisites.unlessFound(
-                                change.apply(now), ReasonCode.AUTO_FAILOVER_UNSAFE, store))
-                : store.get();
+    public CompletionStage<Answer> changeSettings(String group, Map<GroupSetting, String> values, Operator by) {
+        ZonedDateTime now = ZonedDateTime.now(ZoneId.systemDefault());
+        UnaryOperator<GroupDefinition> change = d -> GroupSetting.apply(d, values, now);
+        Optional<Instant> nextDrill = Optional.ofNullable(values.get(GroupSetting.DRILL))
+                .filter(schedule -> !schedule.equals("off"))
+                .flatMap(schedule -> Timetable.next(schedule, now.getZone().getId(), now.toInstant()));
+        String changes = values.entrySet().stream()
+                .map(entry -> entry.getKey().key + " is " + entry.getValue())
+                .collect(Collectors.joining(", "));
+        String done = "group " + group + ": " + changes
+                + nextDrill
+                        .map(at -> "; the standby runs its next drill at " + at)
+                        .orElse("");
+        Supplier<CompletionStage<Answer>> store = () -> access.change(group, change, done, by);
+        if (values.equals(Map.of(GroupSetting.AUTO_FAILOVER, "off"))) {
+            return store.get(); // No missing prerequisite may keep an operator from turning it off.
+        }
+        return access.ifPossible(group, change, current -> {
+            if (nextDrill.isPresent() && !DrillRules.unsupported(current).isEmpty()) {
+                return CompletableFuture.completedFuture(Answer.refused(
+                        "cannot schedule drills of group " + group + ". No changes were made.",
+                        DrillRules.unsupported(current)));
+            }
+            return values.containsKey(GroupSetting.AUTO_FAILOVER)
+                    ? access.prerequisites.unlessFound(change.apply(current), ReasonCode.AUTO_FAILOVER_UNSAFE, store)
+                    : store.get();
+        });
     }
 }

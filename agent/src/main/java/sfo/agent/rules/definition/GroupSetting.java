@@ -1,0 +1,109 @@
+package sfo.agent.rules.definition;
+
+import java.time.ZonedDateTime;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import sfo.protocol.model.AutoFailover;
+import sfo.protocol.model.DrillSchedule;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ServerSettings;
+
+/**
+ * The single-valued settings of a group. The options of {@code sfo group set}, the keys of a group file, the rows of
+ * {@code sfo group show} and the manual are all derived from this table.
+ */
+@SuppressWarnings("ImmutableEnumChecker") // The types and functions have no mutable state.
+public enum GroupSetting {
+    AUTO_FAILOVER(
+            "auto-failover",
+            SettingType.Choice.ON_OFF,
+            "off",
+            "Let the standby fail over by itself. This needs three voters, and a lease or a fence device on every member.",
+            group -> group.autoFailover().isPresent() ? "on" : "off",
+            (group, value, now) -> ProtectionRules.withAutoFailover(
+                    group, value.equals("on") ? Optional.of(AutoFailover.on(now.toInstant())) : Optional.empty())),
+    DRILL(
+            "drill",
+            new SettingType.Schedule(),
+            "off",
+            "Run sfo drill on the standby by this schedule, in the time zone of this appliance.",
+            group -> group.drills().map(DrillSchedule::schedule).orElse("off"),
+            (group, value, now) -> group.withDrills(
+                    value.equals("off")
+                            ? Optional.empty()
+                            : Optional.of(new DrillSchedule(value, now.getZone().getId(), now.toInstant())))),
+    DURABILITY(
+            "durability",
+            new SettingType.Choice(List.of("strict", "relaxed")),
+            "strict",
+            "With strict, every SMB and NFS change is stored before it is acknowledged. With relaxed, only writes are, which is faster for small files. A change restarts the servers.",
+            group -> group.serverSettings().relaxed() ? "relaxed" : "strict",
+            (group, value, now) ->
+                    group.withServerSettings(group.serverSettings().withRelaxed(value.equals("relaxed")))),
+    NFS_LEASE(
+            "nfs-lease",
+            new SettingType.Seconds(ServerSettings.SHORTEST_LEASE, ServerSettings.LONGEST_LEASE),
+            String.valueOf(ServerSettings.DEFAULT.nfsLease()),
+            "Set the NFSv4 lease to 10 to 180 seconds. With a shorter lease, idle clients notice a failover sooner. A change restarts the NFS server.",
+            group -> String.valueOf(group.serverSettings().nfsLease()),
+            (group, value, now) ->
+                    group.withServerSettings(group.serverSettings().withNfsLease(Integer.parseInt(value))));
+
+    private interface Setter {
+        GroupDefinition set(GroupDefinition group, String value, ZonedDateTime now);
+    }
+
+    public final String key;
+    public final SettingType type;
+    public final String defaultValue;
+    public final String help;
+    private final Function<GroupDefinition, String> getter;
+    private final Setter setter;
+
+    GroupSetting(
+            String key,
+            SettingType type,
+            String defaultValue,
+            String help,
+            Function<GroupDefinition, String> getter,
+            Setter setter) {
+        this.key = key;
+        this.type = type;
+        this.defaultValue = defaultValue;
+        this.help = help;
+        this.getter = getter;
+        this.setter = setter;
+    }
+
+    /** The settings that differ from their defaults. */
+    public static List<GroupSetting> changedIn(GroupDefinition group) {
+        return Stream.of(values())
+                .filter(setting -> !setting.valueIn(group).equals(setting.defaultValue))
+                .toList();
+    }
+
+    /** The next version of the definition. The values must come from {@link SettingType#parse}. */
+    public static GroupDefinition apply(GroupDefinition group, Map<GroupSetting, String> values, ZonedDateTime now) {
+        GroupDefinition changed = group;
+        for (var entry : values.entrySet()) {
+            changed = entry.getKey().setter.set(changed, entry.getValue(), now);
+        }
+        return changed.above(group.version());
+    }
+
+    public String option() {
+        return "--" + key;
+    }
+
+    public String valueIn(GroupDefinition group) {
+        return getter.apply(group);
+    }
+
+    /** Whether a change depends on the group's volumes or voters. Such a setting is changed alone, and after them. */
+    public boolean hasPreconditions() {
+        return this == AUTO_FAILOVER || this == DRILL;
+    }
+}

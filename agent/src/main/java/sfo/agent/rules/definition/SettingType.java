@@ -1,0 +1,93 @@
+package sfo.agent.rules.definition;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import sfo.protocol.model.Invalid;
+
+/** The values that a {@link GroupSetting} accepts. */
+public sealed interface SettingType {
+    /** The placeholder in the help. */
+    String label();
+
+    /** Returns the canonical spelling of {@code text}, or throws {@link Invalid}. */
+    String parse(String option, String text, Instant now);
+
+    /** Translates the spellings that only a group file allows. */
+    default String fromFile(String text) {
+        return text;
+    }
+
+    /** The value as a string, number or boolean of a group file. */
+    default Object toFile(String value) {
+        return value;
+    }
+
+    record Choice(List<String> words) implements SettingType {
+        static final Choice ON_OFF = new Choice(List.of("on", "off"));
+
+        @Override
+        public String label() {
+            return String.join("|", words);
+        }
+
+        @Override
+        public String parse(String option, String text, Instant now) {
+            if (!words.contains(text)) {
+                throw new Invalid(option, text, String.join(" or ", words));
+            }
+            return text;
+        }
+
+        @Override
+        public String fromFile(String text) {
+            String word = text.toLowerCase(Locale.ROOT);
+            return switch (word) {
+                case "true", "yes" -> "on";
+                case "false", "no" -> "off";
+                default -> word;
+            };
+        }
+
+        @Override
+        public Object toFile(String value) {
+            return equals(ON_OFF) ? value.equals("on") : value;
+        }
+    }
+
+    record Seconds(int min, int max) implements SettingType {
+        @Override
+        public String label() {
+            return "SECONDS";
+        }
+
+        @Override
+        public String parse(String option, String text, Instant now) {
+            long seconds = text.matches("[0-9]{1,10}") ? Long.parseLong(text) : -1;
+            if (seconds < min || seconds > max) {
+                throw new Invalid(option, text, "a number of seconds from " + min + " to " + max);
+            }
+            return String.valueOf(seconds);
+        }
+
+        @Override
+        public Object toFile(String value) {
+            return Integer.valueOf(value);
+        }
+    }
+
+    record Schedule() implements SettingType {
+        @Override
+        public String label() {
+            return "CRON|off";
+        }
+
+        @Override
+        public String parse(String option, String text, Instant now) {
+            if (!text.equals("off") && Timetable.next(text, "UTC", now).isEmpty()) {
+                throw new Invalid(option, text, "a schedule with a date that exists");
+            }
+            return text;
+        }
+    }
+}
