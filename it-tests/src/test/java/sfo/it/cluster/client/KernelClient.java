@@ -2,11 +2,11 @@ package sfo.it.cluster.client;
 
 import java.util.List;
 import sfo.it.cluster.Cluster;
-import sfo.it.cluster.Shell;
+import sfo.it.cluster.machine.MachineShell;
 import sfo.it.cluster.machine.UserModeLinux;
 
 /** A Linux machine on the clients' network, with the kernel's NFS, cifs and iSCSI clients. It ends with the scenario. */
-public final class KernelClient implements Shell {
+public final class KernelClient implements MachineShell {
     private static final int MEMORY_MEBIBYTES = 256;
     private static final String PREPARE = """
             ip link set eth1 down
@@ -71,13 +71,8 @@ public final class KernelClient implements Shell {
     }
 
     @Override
-    public List<String> command(List<String> argv) {
-        return machine.command(argv);
-    }
-
-    @Override
-    public String output(String... argv) {
-        return machine.output(argv);
+    public UserModeLinux machine() {
+        return machine;
     }
 
     @Override

@@ -22,7 +22,7 @@ import sfo.it.cluster.Wait;
 import sfo.it.harness.Faults;
 
 /** An appliance with a kernel of its own and this host's programs. Only its data directory and its disks survive a power cut. */
-public class MachineNode extends Node {
+public class MachineNode extends Node implements MachineShell {
     private static final int MEMORY_MEBIBYTES = 768;
 
     /** The first network namespace of a boot leaves a mount behind, which a dump would blame on the agent. */
@@ -81,13 +81,8 @@ public class MachineNode extends Node {
     }
 
     @Override
-    public List<String> command(List<String> argv) {
-        return machine.command(argv);
-    }
-
-    @Override
-    public String output(String... argv) {
-        return machine.output(argv);
+    public final UserModeLinux machine() {
+        return machine;
     }
 
     @Override
