@@ -7,8 +7,16 @@ import java.util.List;
 import java.util.Locale;
 import sfo.agent.lab.Workload;
 
-/** A started workload, and the check of the changes that were acknowledged to it. */
-public record RunningClient(Workload workload) {
+/**
+ * A started workload, and the check of the changes that were acknowledged to it.
+ *
+ * @param pause how long the workload rests after a change, which does not count as waiting
+ */
+public record RunningClient(Workload workload, Duration pause) {
+    public RunningClient(Workload workload) {
+        this(workload, Duration.ZERO);
+    }
+
     /** The number of acknowledged changes. */
     public int count() {
         return workload.log().count();
@@ -24,7 +32,11 @@ public record RunningClient(Workload workload) {
     }
     /** @param since a value of {@link System#nanoTime} */
     public Duration longestWait(long since) {
-        return workload.log().longestGap(since);
+        return withoutPause(workload.log().longestGap(since));
+    }
+
+    private Duration withoutPause(Duration gap) {
+        return gap.compareTo(pause) > 0 ? gap.minus(pause) : Duration.ZERO;
     }
     /** @param since a value of {@link System#nanoTime} */
     public List<String> errors(long since) {
@@ -35,7 +47,7 @@ public record RunningClient(Workload workload) {
     public String report(long since) {
         long last = workload.log().last().orElse(since);
         long ended = count() > 1 && last - since > 0 ? longestWait(since).toNanos() : 0;
-        long current = System.nanoTime() - last;
+        long current = withoutPause(Duration.ofNanos(System.nanoTime() - last)).toNanos();
         List<String> errors = errors(since);
         return String.format(
                         Locale.ROOT,

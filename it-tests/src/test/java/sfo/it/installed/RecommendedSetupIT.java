@@ -2,17 +2,15 @@ package sfo.it.installed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.Need;
 import sfo.it.cluster.Node;
-import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.Status;
 import sfo.it.cluster.Wait;
+import sfo.it.cluster.client.Applications;
 import sfo.it.cluster.client.KernelClient;
 import sfo.it.cluster.client.Program;
 import sfo.it.cluster.client.Protocol;
@@ -28,7 +26,7 @@ import sfo.testing.LongTest;
 @LongTest
 class RecommendedSetupIT extends Scenario {
     private final ManualPage page = ManualPage.read("start/production.md").withFastPath();
-    private final List<RunningClient> writers = new ArrayList<>();
+    private final Applications writers = new Applications();
 
     @Test
     void losesNothingInMoveRebootsIsolationPowerCutAndUndo() {
@@ -55,7 +53,7 @@ class RecommendedSetupIT extends Scenario {
         survive("an isolation of b", a, () -> {
             lan().isolate(b);
             a.sfo.awaitServing();
-            writers.get(0).awaitWrite();
+            writers.awaitChanges();
             lan().heal();
         });
         survive("a power cut of a", b, () -> cutPowerOfHome(chat));
@@ -65,7 +63,7 @@ class RecommendedSetupIT extends Scenario {
         });
 
         dashboard.await(a.address(), "api/v1/status", "g1");
-        writers.forEach(RunningClient::assertNothingLost);
+        writers.assertNothingLost();
         assertThat(idle.sh("cat " + idleMount + "/idle")).isEqualTo("hello\n");
     }
 
@@ -109,17 +107,12 @@ class RecommendedSetupIT extends Scenario {
 
     /** Waits until every client writes on the new active appliance, and its peer could take over again. */
     private void survive(String description, Node active, Runnable event) {
-        long since = System.nanoTime();
-        try {
+        writers.observe(description, System.out::println, () -> {
             event.run();
             active.sfo.awaitServing();
-            writers.forEach(RunningClient::awaitWrite);
             cluster.awaitReady(active);
             active.sfo.await("the replica vote is in force", Status::holdsWrites);
-        } finally {
-            System.out.println("Clients during " + description + ":");
-            writers.forEach(writer -> System.out.println("  " + writer.report(since)));
-        }
+        });
     }
 
     private void assertWireGuardWorks() {

@@ -2,6 +2,7 @@ package sfo.it.cluster.client;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -22,15 +23,17 @@ final class Application implements Workload {
 
     private final Mount mount;
     private final Program program;
+    private final Duration pause;
     private final String directory;
     private final IoLog log = new IoLog();
     private final Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
     private final Thread reader = new Thread(this::readResults, "kernel client");
     private volatile Optional<Process> process = Optional.empty();
 
-    Application(Mount mount, Program program) {
+    Application(Mount mount, Program program, Duration pause) {
         this.mount = mount;
         this.program = program;
+        this.pause = pause;
         this.directory = name().replace(' ', '-') + "-" + DIRECTORIES.incrementAndGet();
     }
 
@@ -50,7 +53,7 @@ final class Application implements Workload {
                 executable.toString(),
                 program.toString(),
                 mount.path() + "/" + directory,
-                Integer.toString(program.pauseMillis)));
+                Long.toString(pause.toMillis())));
         process = Optional.of(Unchecked.get(new ProcessBuilder(command).redirectErrorStream(true)::start));
         reader.setDaemon(true);
         reader.start();

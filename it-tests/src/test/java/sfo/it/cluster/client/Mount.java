@@ -1,5 +1,6 @@
 package sfo.it.cluster.client;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import sfo.it.cluster.Cluster;
@@ -48,14 +49,21 @@ public final class Mount {
 
     /** Starts a program in a new directory, and waits for its first acknowledged change. */
     public RunningClient start(Program program) {
-        return client.cluster.startWriter(new Application(this, program));
+        return start(program, program.pause());
+    }
+
+    /** @param pause between two changes, instead of the program's default */
+    public RunningClient start(Program program, Duration pause) {
+        Application application = client.cluster.closeAtEnd(new Application(this, program, pause));
+        application.start();
+        return new RunningClient(application, pause);
     }
 
     /** Starts a program that may never succeed. */
     public RunningClient attempt(Program program) {
-        Application application = client.cluster.closeAtEnd(new Application(this, program));
+        Application application = client.cluster.closeAtEnd(new Application(this, program, program.pause()));
         application.launch();
-        return new RunningClient(application);
+        return new RunningClient(application, program.pause());
     }
 
     /** Runs a script in a new mount, so that no cache of the client answers. A client without power boots first. */

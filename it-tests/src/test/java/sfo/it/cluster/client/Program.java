@@ -1,5 +1,6 @@
 package sfo.it.cluster.client;
 
+import java.time.Duration;
 import java.util.Locale;
 
 /** What a kernel client can run on a mount. {@code application.c} makes the changes. */
@@ -17,10 +18,13 @@ public enum Program {
     /** Commits a change of a file. */
     GIT(2000, "git fsck --no-dangling >&2; git log --format=%s"),
     /** Copies 128 KiB with cp, and flushes the copy. It fills 4 MiB a minute. */
-    COPY(2000, "md5sum /run/original * | awk 'NR == 1 { original = $1 } $1 == original { print $2 }'");
+    COPY(2000, "md5sum /run/original * | awk 'NR == 1 { original = $1 } $1 == original { print $2 }'"),
+    /** Writes one large file as a throttled copy does, and flushes each piece of 256 KiB. It fills 30 MiB a minute. */
+    LARGE_COPY(500, """
+            perl -le 'while (sysread STDIN, $piece, 256 << 10) { print $n if $piece eq sprintf("%16d", ++$n) x 16384 }' <records
+            """);
 
-    /** Between two changes. A measured wait includes one pause. */
-    final int pauseMillis;
+    private final int pauseMillis;
     /** A script that prints the number of each intact change in the working directory, or fails if all are unusable. */
     final String listChanges;
 
@@ -29,8 +33,13 @@ public enum Program {
         this.listChanges = listChanges;
     }
 
+    /** Between two changes. */
+    Duration pause() {
+        return Duration.ofMillis(pauseMillis);
+    }
+
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT);
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

@@ -14,6 +14,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* The pause after an error. It is short, because it counts as waiting. */
+enum { RETRY_MILLISECONDS = 250 };
+
 /* Makes one change. Returns the error, or NULL. */
 typedef const char *change(const char *number);
 
@@ -81,9 +84,26 @@ static const char *copy(const char *number) {
     return shell("cp /run/original $n && exec sync $n", number);
 }
 
+/* Each piece repeats its number, and has its own place in the file. */
+static const char *large_copy(const char *number) {
+    enum { PIECE = 256 << 10, FIELD = 16 };
+    static char piece[PIECE];
+    static int file = -1;
+    snprintf(piece, sizeof piece, "%*s", FIELD, number);
+    for (size_t filled = FIELD; filled < PIECE; filled *= 2) memcpy(piece + filled, piece, filled);
+    if (file < 0) file = open("records", O_WRONLY | O_CREAT, 0666);
+    if (file < 0) return strerror(errno);
+    errno = 0;
+    if (pwrite(file, piece, PIECE, (atol(number) - 1) * PIECE) == PIECE && !fsync(file)) return NULL;
+    const char *error = errno ? strerror(errno) : "short write";
+    close(file);
+    file = -1;
+    return error;
+}
+
 static change *find_program(const char *name) {
     static const struct { const char *name; change *make; } programs[] = {
-        {"create", create}, {"append", append}, {"sqlite", sqlite}, {"git", git}, {"copy", copy}};
+        {"create", create}, {"append", append}, {"sqlite", sqlite}, {"git", git}, {"copy", copy}, {"large-copy", large_copy}};
     for (size_t i = 0; i < sizeof programs / sizeof *programs; i++) {
         if (!strcmp(programs[i].name, name)) return programs[i].make;
     }
@@ -93,7 +113,7 @@ static change *find_program(const char *name) {
 int main(int argc, char **argv) {
     change *make = argc == 4 ? find_program(argv[1]) : NULL;
     if (!make) {
-        fputs("usage: application create|append|sqlite|git|copy DIRECTORY PAUSE_MILLISECONDS\n", stderr);
+        fputs("usage: application create|append|sqlite|git|copy|large-copy DIRECTORY PAUSE_MILLISECONDS\n", stderr);
         return 2;
     }
     if (mkdir(argv[2], 0777) || chdir(argv[2])) {
@@ -102,13 +122,14 @@ int main(int argc, char **argv) {
     }
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
     long count = 0;
+    const char *error;
     do {
         char number[24];
         snprintf(number, sizeof number, "%ld", ++count);
-        const char *error = make(number);
+        error = make(number);
         if (error) puts(error);
         else printf("ok %s\n", number);
         fflush(stdout);
-    } while (poll(&input, 1, atoi(argv[3])) == 0);
+    } while (poll(&input, 1, error ? RETRY_MILLISECONDS : atoi(argv[3])) == 0);
     return 0;
 }

@@ -1,0 +1,55 @@
+package sfo.it.cluster.client;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Wait;
+
+/** Programs that keep running through a series of events. */
+public final class Applications {
+    /** Longer than a full NFS grace period and a client's back-off together. */
+    private static final Duration RECOVERY = Duration.ofMinutes(3);
+
+    private final List<RunningClient> programs = new ArrayList<>();
+
+    public RunningClient add(RunningClient program) {
+        programs.add(program);
+        return program;
+    }
+
+    /** Waits until each program has completed a change that it began after this call. */
+    public void awaitChanges() {
+        Map<RunningClient, Integer> before = new LinkedHashMap<>();
+        programs.forEach(program -> before.put(program, program.count()));
+        Wait.until(
+                "no program is waiting",
+                RECOVERY,
+                () -> before.entrySet().stream()
+                        .filter(entry -> entry.getKey().count() < entry.getValue() + 2)
+                        .map(entry -> entry.getKey().workload().name())
+                        .toList(),
+                List::isEmpty);
+    }
+
+    /** Runs an event, and waits until all programs work again. Prints their waits and errors, also if that fails. */
+    public void observe(String description, Consumer<String> print, Runnable event) {
+        long since = System.nanoTime();
+        try {
+            event.run();
+            awaitChanges();
+        } finally {
+            print.accept("Clients during " + description + ":");
+            programs.forEach(program -> print.accept("  " + program.report(since)));
+        }
+    }
+
+    /** Stops all programs, and reads every acknowledged change back. */
+    public void assertNothingLost() {
+        programs.forEach(program -> program.workload().close());
+        programs.forEach(RunningClient::assertNothingLost);
+    }
+}
