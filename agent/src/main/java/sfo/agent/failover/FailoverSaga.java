@@ -66,11 +66,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
 
     public record Show(Consumer<SagaState> reply) implements Command {}
 
-    private record LookedAt(ResourceProbe.Seen seen) implements Command {}
-
-    private record Mended(List<String> broken) implements Command {}
-
-    private record RepairEnded(String error) implements Command {}
+    /** An inspection or a repair has ended. */
+    private record Finished(Told result) implements Command {}
 
     private record RevertNow(Step step) implements Command {}
 
@@ -89,7 +86,9 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         record Adjusted(String saga, String id, AdjustResult result, SagaState state) implements Told {}
 
         /** The result of a probe, with a message for each broken resource. */
-        record Looked(String saga, List<String> broken) implements Told {}
+        record Looked(String saga, List<Step> missing, List<String> broken) implements Told {}
+
+        record Reapplied(String saga, List<String> errors) implements Told {}
 
         /** @param error empty if every step succeeded */
         record Repaired(String saga, String error) implements Told {}
@@ -114,9 +113,10 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     /** Set when the saga begins to revert. Repairs must then not apply any resource. */
     private volatile boolean goesBack;
 
+    /** Whether an inspection, or the reapplying of what it found missing, is running. */
     private boolean looking;
+
     private boolean repairing;
-    private List<Step> missing = List.of();
 
     /** Whether this actor has already recovered once. It recovers again only after a journal failure. */
     private boolean readBefore;
@@ -188,16 +188,13 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
             return Effect().stash();
         } else if (command instanceof Submit submit) {
             return submitted(state, submit.order());
-        } else if (command instanceof LookedAt at) {
-            return lookedAt(state, at.seen());
-        } else if (command instanceof Mended mended) {
-            if (mended.broken().isEmpty()) {
-                missing = List.of(); // A later failure must again be seen twice before it is repaired.
+        } else if (command instanceof Finished finished) {
+            if (finished.result() instanceof Told.Repaired) {
+                repairing = false;
+            } else {
+                looking = false;
             }
-            return looked(mended.broken());
-        } else if (command instanceof RepairEnded ended) {
-            repairing = false;
-            parent.tell(new Told.Repaired(saga, ended.error()));
+            parent.tell(finished.result());
             return Effect().none().thenUnstashAll();
         } else if (command instanceof RevertNow now) {
             revert(state, now.step());
@@ -224,6 +221,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
             WarmUp.start(runner, SerializationExtension.get(context.getSystem()), prepare);
         } else if (order instanceof Look) {
             look(state);
+        } else if (order instanceof SagaRequest.Reapply reapply) {
+            reapply(state, reapply.steps());
         } else if (order instanceof SagaRequest.Repair repair) {
             repair(state, repair);
         } else if (order instanceof Adjust adjust) {
@@ -274,7 +273,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         repairing = true;
         context.pipeToSelf(
                 FaultRepair.run(runner, saga, state.plan(), request, this::whyNotRepair),
-                (error, e) -> new RepairEnded(e == null ? error : cause(e)));
+                (error, e) -> new Finished(new Told.Repaired(saga, e == null ? error : cause(e))));
     }
 
     private void look(SagaState state) {
@@ -287,28 +286,20 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                 .toList();
         context.pipeToSelf(
                 ResourceProbe.at(runner, saga, done),
-                (seen, e) -> e == null ? new LookedAt(seen) : new Mended(List.of(cause(e))));
+                (seen, e) -> new Finished(
+                        e == null
+                                ? new Told.Looked(saga, seen.missing(), seen.broken())
+                                : new Told.Looked(saga, List.of(), List.of(cause(e)))));
     }
 
-    private Effect<SagaEvent, SagaState> lookedAt(SagaState state, ResourceProbe.Seen seen) {
-        List<Step> mend = RepairRules.inRepairOrder(RepairRules.toMend(seen.missing(), missing), state.plan());
-        missing = seen.missing();
-        if (mend.isEmpty() || repairing) {
-            return looked(seen.broken());
+    private void reapply(SagaState state, List<Step> steps) {
+        if (!serves(state) || looking || repairing) {
+            return;
         }
-        context.getLog().warn("{}: restarting failed resources: {}", saga, String.join("; ", seen.broken()));
+        looking = true;
         context.pipeToSelf(
-                ResourceProbe.mend(runner, saga, mend, this::whyNotRepair),
-                (broken, e) -> new Mended(e == null ? broken : List.of(cause(e))));
-        return Effect().none();
-    }
-
-    private Effect<SagaEvent, SagaState> looked(List<String> broken) {
-        looking = false;
-        return Effect()
-                .none()
-                .thenRun((SagaState s) -> parent.tell(new Told.Looked(saga, broken)))
-                .thenUnstashAll();
+                FaultRepair.reapply(runner, saga, RepairRules.inRepairOrder(steps, state.plan()), this::whyNotRepair),
+                (errors, e) -> new Finished(new Told.Reapplied(saga, e == null ? errors : List.of(cause(e)))));
     }
 
     private Effect<SagaEvent, SagaState> open(SagaState state, Open c) {

@@ -7,12 +7,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import sfo.agent.rules.saga.RepairRules;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.ops.api.Call;
 import sfo.ops.api.HealthProbes;
 import sfo.protocol.model.Fault;
 import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
 
@@ -66,6 +68,32 @@ final class FaultRepair {
                     .thenCompose(error -> error.isEmpty() ? action.get() : CompletableFuture.completedFuture(error));
         }
         return result.whenComplete((error, e) -> health.onRepaired(plan.group()));
+    }
+
+    /** Completes with the errors. Every server is tried, but an interface opens only if all earlier steps succeeded. */
+    static CompletionStage<List<String>> reapply(
+            StepRunner runner, String saga, List<Step> steps, Supplier<String> unless) {
+        CompletionStage<List<String>> result = CompletableFuture.completedFuture(List.of());
+        for (Step step : steps) {
+            result = result.thenCompose(errors -> !errors.isEmpty() && step.phase() != Phase.SERVERS
+                    ? CompletableFuture.completedFuture(errors)
+                    : runner.settle(saga, step, unless)
+                            .thenCompose(outcome -> verified(runner, saga, step, outcome))
+                            .thenApply(error -> error.isEmpty()
+                                    ? errors
+                                    : Stream.concat(errors.stream(), Stream.of(error))
+                                            .toList()));
+        }
+        return result;
+    }
+
+    /** Inspects a server again, because applying its step leaves a hung one running. */
+    private static CompletionStage<String> verified(
+            StepRunner runner, String saga, Step step, StepRunner.Outcome outcome) {
+        return !outcome.ok() || step.phase() != Phase.SERVERS
+                ? CompletableFuture.completedFuture(error(step, outcome))
+                : runner.stillHolds(saga, step)
+                        .thenApply(holds -> holds ? "" : step.resource().title() + ": still does not work");
     }
 
     private static String error(Step step, StepRunner.Outcome outcome) {

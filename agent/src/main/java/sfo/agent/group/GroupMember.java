@@ -326,7 +326,9 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
         } else if (news instanceof Told.Looked looked) {
             ActorRef<Command> self = context.getSelf();
             sagas.show(saga, served -> self.tell(new In(new Input.SagaServes(saga, served))));
-            return on(state, new Input.ResourcesProbed(saga, looked.broken()));
+            return on(state, new Input.ResourcesProbed(saga, looked.missing(), looked.broken()));
+        } else if (news instanceof Told.Reapplied reapplied) {
+            return on(state, new Input.Reapplied(saga, reapplied.errors()));
         } else if (news instanceof Told.Repaired repaired) {
             return on(state, new Input.Repaired(saga, repaired.error()));
         } else if (news instanceof Told.Ended ended) {

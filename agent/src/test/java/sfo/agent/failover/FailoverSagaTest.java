@@ -127,7 +127,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void restartsOnlyAnExitedServerAtTheSecondProbe() {
+    void reportsAnExitedServerAndRestartsItOnlyOnRequest() {
         Step server = new Step("server", Phase.SERVERS, new Resource.GroupHost("server"), List.of("one"), 5000, true);
         ActorRef<Command> ref = start("boot");
         open(ref, Kind.FAILOVER, ONE, server);
@@ -136,19 +136,17 @@ class FailoverSagaTest {
 
         host.there.remove("server");
         assertThat(looked(ref)).containsExactly("network namespace server: is no longer in the expected state");
+        assertThat(looked(ref)).hasSize(1);
         assertThat(host.there).doesNotContain("server");
-        assertThat(looked(ref)).isEmpty();
-        assertThat(host.there).contains("server");
 
-        host.there.remove("one");
-        host.there.remove("server");
-        looked(ref);
-        assertThat(looked(ref)).hasSize(2);
-        assertThat(host.there).isEmpty();
-
-        host.there.add("one");
         host.failing.put("apply server", 1);
-        assertThat(looked(ref)).hasSize(1).allMatch(text -> text.startsWith("network namespace server: "));
+        ref.tell(new FailoverSaga.Submit(new SagaRequest.Reapply(List.of(server))));
+        assertThat(awaitTold(Told.Reapplied.class).errors())
+                .hasSize(1)
+                .allMatch(text -> text.startsWith("network namespace server: "));
+        ref.tell(new FailoverSaga.Submit(new SagaRequest.Reapply(List.of(server))));
+        assertThat(awaitTold(Told.Reapplied.class).errors()).isEmpty();
+        assertThat(host.there).contains("server");
         assertThat(looked(ref)).isEmpty();
         host.failing.put("inspect one", 1);
         assertThat(looked(ref)).hasSize(1).allMatch(text -> text.contains("probe failed"));

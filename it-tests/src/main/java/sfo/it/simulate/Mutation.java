@@ -874,7 +874,6 @@ enum Mutation {
                 lease,
                 m.health(),
                 m.election(),
-                m.monitor(),
                 m.resume(),
                 giver,
                 m.receiver(),

@@ -20,6 +20,12 @@ public final class Ladder {
     /** An owner that has served nothing for this long reports that as a fault, even if no probe has failed. */
     public static final Duration STALL = Duration.ofSeconds(15);
 
+    /** How often the host is compared with the served plan. */
+    public static final Duration INSPECTION = Duration.ofSeconds(60);
+
+    /** The interval while that finds a problem. */
+    public static final Duration REINSPECTION = Duration.ofSeconds(5);
+
     private Ladder() {}
 
     public enum Rung {
@@ -50,6 +56,11 @@ public final class Ladder {
             return HANG_GRACE;
         }
         return fault.kind() == Fault.Kind.LINK ? LINK_GRACE : Duration.ZERO;
+    }
+
+    /** Nothing above failed storage can be restarted, and an inspection of it may hang. */
+    public static boolean barsInspection(Fault fault) {
+        return (fault.isOfStorage() && fault.isOutage()) || fault.hangs() || fault.kind() == Fault.Kind.DAMAGE;
     }
 
     /** The fault to deal with first. A fault of the storage explains those of the servers above it. */

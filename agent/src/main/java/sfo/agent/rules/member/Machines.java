@@ -27,7 +27,6 @@ import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.agent.rules.member.serving.ResumeMachine;
 import sfo.agent.rules.member.serving.Sagas;
-import sfo.agent.rules.member.serving.ServiceMonitor;
 import sfo.protocol.events.GroupEvent;
 
 /** A member's machines for one decision, in dependency order: each is given only machines that precede it. */
@@ -42,7 +41,6 @@ final class Machines {
     final Claims claims;
     final ElectionMachine election;
     final Sagas sagas;
-    final ServiceMonitor monitor;
     final ResumeMachine resume;
     final DefinitionReceiver definitions;
     final StandbyChange standby;
@@ -71,20 +69,18 @@ final class Machines {
         claims = new Claims(context, liveness, vote, lease);
         election = new ElectionMachine(context, memory.election(), liveness, lease, claims);
         sagas = new Sagas(context, liveness);
-        monitor = new ServiceMonitor(context, memory.monitor(), health);
-        resume = new ResumeMachine(
-                context, memory.resume(), replicas, vote, lease, health, claims, election, sagas, monitor);
+        resume = new ResumeMachine(context, memory.resume(), replicas, vote, lease, health, claims, election, sagas);
         definitions = new DefinitionReceiver(context, lease, claims, election, sagas);
         standby = new StandbyChange(context, liveness, replicas);
-        change = new ChangeMachine(context, definedAt, liveness, vote, lease, claims, sagas, monitor, resume, standby);
+        change = new ChangeMachine(context, definedAt, liveness, vote, lease, claims, sagas, health, resume, standby);
         cession = new Cession(context, liveness, replicas, health, claims, election, sagas);
         preparation = new HandoverPreparation(context, liveness, replicas, health, sagas, standby, cession);
         giver = new HandoverGiver(context, memory.giver(), liveness, replicas, health, lease, claims, election);
         receiver = new HandoverReceiver(context, memory.receiver(), lease, claims, sagas);
-        preflight = new Preflight(context, liveness, replicas, lease, monitor, giver, election);
+        preflight = new Preflight(context, liveness, replicas, lease, health, giver, election);
         automatic = new AutomaticFailover(context, liveness, replicas, lease, resume);
         failover = new FailoverMachine(context, liveness, lease, claims, election, sagas, preflight, automatic);
-        escalation = new Escalation(context, health, vote, lease, monitor, preparation, automatic);
+        escalation = new Escalation(context, health, vote, lease, preparation, automatic);
         forwarding = new Forwarding(context, liveness);
     }
 
@@ -97,7 +93,6 @@ final class Machines {
                 lease.memory(),
                 health.memory(),
                 election.memory(),
-                monitor.memory(),
                 resume.memory(),
                 giver.memory(),
                 receiver.memory(),

@@ -61,16 +61,14 @@ public final class MemberRules {
             .on(Input.ReceiverProbed.class, (m, in) -> m.giver.onReceiverProbed(in))
             .on(Input.SagaAdjusted.class, (m, in) -> m.change.onAdjusted(in))
             .on(Input.SagaServes.class, (m, in) -> m.change.onSagaServes(in))
-            .on(Input.ServerEnded.class, (m, in) -> m.monitor.probeSoon())
-            .on(Input.ResourcesProbed.class, (m, in) -> m.monitor.onProbed(in))
+            .on(Input.ServerEnded.class, (m, in) -> m.health.inspectSoon())
+            .on(Input.ResourcesProbed.class, (m, in) -> m.escalation.onInspected(in))
             .on(Input.HealthChecked.class, (m, in) -> {
                 m.health.onChecked(in);
                 m.escalation.onChecked();
             })
-            .on(Input.Repaired.class, (m, in) -> {
-                m.health.onRepaired(in);
-                m.monitor.probeSoon();
-            })
+            .on(Input.Repaired.class, (m, in) -> m.health.onRepaired(in))
+            .on(Input.Reapplied.class, (m, in) -> m.health.onReapplied(in))
             .on(Input.SagaRead.class, OperatorRequests::onSagaRead)
             .on(Input.SagaEnded.class, (m, in) -> SagaOutcomes.onEnded(m, in.saga(), in.state()))
             .on(Input.SagaNeverOpened.class, (m, in) -> Recovery.onSagaNeverOpened(m, in.saga()))
@@ -136,7 +134,6 @@ public final class MemberRules {
         m.receiver.onTick();
         m.failover.requestVotes();
         m.health.onTick();
-        m.monitor.onTick();
         m.replicas.stopAnnounced();
         m.vote.onTick();
         m.forwarding.onTick();

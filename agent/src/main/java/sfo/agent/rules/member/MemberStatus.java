@@ -37,7 +37,7 @@ public final class MemberStatus {
                 GroupRules.standing(journal, me.self(), me.boot()),
                 memory.replicas().states(),
                 List.copyOf(heartbeats.keySet()),
-                memory.monitor().faults(),
+                new Machines(me, journal, memory, now, (m, signal) -> {}).health.brokenResources(),
                 saga,
                 waitsFor(me, journal, memory, now.nanos()),
                 heartbeats.values().stream().collect(Collectors.toMap(Beat::from, Beat::mirrors)),

@@ -10,7 +10,6 @@ import sfo.agent.rules.member.lease.LeaseMemory;
 import sfo.agent.rules.member.liveness.LivenessMemory;
 import sfo.agent.rules.member.replication.ReplicaMemory;
 import sfo.agent.rules.member.replication.VoteMemory;
-import sfo.agent.rules.member.serving.MonitorMemory;
 import sfo.agent.rules.member.serving.ResumeMemory;
 
 /**
@@ -25,7 +24,6 @@ public record Memory(
         LeaseMemory lease,
         HealthMemory health,
         ElectionMemory election,
-        MonitorMemory monitor,
         ResumeMemory resume,
         GiverMemory giver,
         ReceiverMemory receiver,
@@ -38,9 +36,8 @@ public record Memory(
                 ReplicaMemory.EMPTY,
                 VoteMemory.EMPTY,
                 LeaseMemory.fresh(nanos),
-                HealthMemory.EMPTY,
+                HealthMemory.fresh(nanos),
                 ElectionMemory.EMPTY,
-                MonitorMemory.fresh(nanos),
                 ResumeMemory.fresh(nanos),
                 GiverMemory.fresh(nanos),
                 ReceiverMemory.EMPTY,

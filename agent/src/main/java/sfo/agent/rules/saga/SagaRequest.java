@@ -1,5 +1,6 @@
 package sfo.agent.rules.saga;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import sfo.protocol.control.Requests.Operator;
@@ -8,6 +9,7 @@ import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Fault;
 import sfo.protocol.plan.Plan;
+import sfo.protocol.plan.Step;
 
 /** What a group's member asks of a saga. A {@link SagaInput} goes to the saga's rules as it is; the others need the actor's help. */
 public sealed interface SagaRequest
@@ -17,6 +19,7 @@ public sealed interface SagaRequest
                 SagaRequest.Prepare,
                 SagaRequest.Adjust,
                 SagaRequest.Look,
+                SagaRequest.Reapply,
                 SagaRequest.Repair,
                 SagaRequest.Wake {
     /**
@@ -46,8 +49,11 @@ public sealed interface SagaRequest
     /** Changes what is served to another plan under the same claim. */
     record Adjust(String id, Plan plan) implements SagaRequest {}
 
-    /** Probes the served resources, and repairs those that can be repaired safely. */
+    /** Reports the served resources that are not in place. */
     record Look() implements SagaRequest {}
+
+    /** Applies these steps again. A busy saga ignores this, and a later {@link Look} finds what is still missing. */
+    record Reapply(List<Step> steps) implements SagaRequest {}
 
     /**
      * Repairs what a health probe has found.

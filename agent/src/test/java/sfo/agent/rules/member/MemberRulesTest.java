@@ -232,18 +232,27 @@ class MemberRulesTest {
                 .doesNotContain(look);
 
         Decision broken = decide(
-                serving, first.memory(), 20_000, new Input.ResourcesProbed("files-2", List.of("1 NFS exports: gone")));
+                serving,
+                first.memory(),
+                20_000,
+                new Input.ResourcesProbed("files-2", List.of(), List.of("1 NFS exports: gone")));
         assertThat(broken.effects()).containsExactly(new MemberEffect.Warn("group files: 1 NFS exports: gone"));
-        assertThat(broken.memory().monitor().faults()).containsExactly("1 NFS exports: gone");
+        assertThat(broken.memory().health().inspection().problems()).containsExactly("1 NFS exports: gone");
         Decision again = decide(serving, broken.memory(), 25_100, new Input.Tick());
         assertThat(again.effects()).contains(look);
-        Decision well = decide(serving, again.memory(), 25_200, new Input.ResourcesProbed("files-2", List.of()));
+        Decision well =
+                decide(serving, again.memory(), 25_200, new Input.ResourcesProbed("files-2", List.of(), List.of()));
         assertThat(well.effects())
                 .containsExactly(new MemberEffect.Warn("group files: all resources are online again"));
-        assertThat(decide(serving, well.memory(), 26_000, new Input.ResourcesProbed("files-1", List.of("old")))
+        assertThat(decide(
+                                serving,
+                                well.memory(),
+                                26_000,
+                                new Input.ResourcesProbed("files-1", List.of(), List.of("old")))
                         .memory()
-                        .monitor()
-                        .faults())
+                        .health()
+                        .inspection()
+                        .problems())
                 .isEmpty();
 
         Memory ended =
@@ -263,8 +272,11 @@ class MemberRulesTest {
         Decision well = decide(serving, Memory.fresh(0), 0, new Input.Request("w", resume));
         assertThat(answer(well).exit()).isEqualTo(ExitCode.REFUSED);
 
-        Decision broken =
-                decide(serving, Memory.fresh(0), 0, new Input.ResourcesProbed("files-2", List.of("volume tank: gone")));
+        Decision broken = decide(
+                serving,
+                Memory.fresh(0),
+                0,
+                new Input.ResourcesProbed("files-2", List.of(), List.of("volume tank: gone")));
         Decision down = decide(serving, broken.memory(), 10, new Input.Request("w", resume));
         assertThat(down.effects())
                 .contains(new MemberEffect.Saga("files-2", new SagaInput.Release("stopped for a restart")));

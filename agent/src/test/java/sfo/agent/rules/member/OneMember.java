@@ -348,4 +348,10 @@ public final class OneMember {
                 beat.abstains(),
                 beat.leased());
     }
+
+    /** What the status reports as not in place. */
+    public List<String> brokenResources() {
+        Moment now = new Moment(wall(), millis * 1_000_000, "id", Map.of(), true);
+        return MemberStatus.known(me, state, memory, now, Optional.empty()).broken();
+    }
 }

@@ -8,12 +8,12 @@ import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.election.Claims;
+import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.agent.rules.member.serving.ResumeMachine;
 import sfo.agent.rules.member.serving.Sagas;
-import sfo.agent.rules.member.serving.ServiceMonitor;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.peer.GroupMessage;
@@ -48,13 +48,13 @@ public final class ChangeMachine {
             LeaseMachine lease,
             Claims claims,
             Sagas sagas,
-            ServiceMonitor monitor,
+            HealthMachine health,
             ResumeMachine resume,
             StandbyChange standby) {
         this.context = context;
         this.operation = context.operation();
         this.lifecycle = new GroupLifecycle(context, claims, sagas);
-        this.resources = new ResourceChange(context, sagas, monitor);
+        this.resources = new ResourceChange(context, sagas, health);
         this.addresses = new AddressChange(context, resources);
         this.quorum = new QuorumChange(context, definedAt, liveness, vote, lease, resources);
         this.offline = new OfflineChange(context, liveness, resume);

@@ -10,8 +10,8 @@ import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.serving.Sagas;
-import sfo.agent.rules.member.serving.ServiceMonitor;
 import sfo.agent.rules.saga.AdjustResult;
 import sfo.agent.rules.saga.InterfaceRestart;
 import sfo.agent.rules.saga.SagaRequest;
@@ -29,13 +29,13 @@ final class ResourceChange {
     private final DecisionContext context;
     private final CurrentOperation operation;
     private final Sagas sagas;
-    private final ServiceMonitor monitor;
+    private final HealthMachine health;
 
-    ResourceChange(DecisionContext context, Sagas sagas, ServiceMonitor monitor) {
+    ResourceChange(DecisionContext context, Sagas sagas, HealthMachine health) {
         this.context = context;
         this.operation = context.operation();
         this.sagas = sagas;
-        this.monitor = monitor;
+        this.health = health;
     }
 
     void begin(GroupDefinition target) {
@@ -63,7 +63,7 @@ final class ResourceChange {
                     .ifPresent(why -> context.store((n, at) -> new GroupEvent.Overridden(n, why, at)));
             operation.finish(Answer.done(request.done()));
         } else if (result.rollbackFailed() && restartsInterface(state)) {
-            monitor.probeSoon(); // The probe repairs the interface, and reconcile() then corrects the definition.
+            health.inspectSoon(); // That restores the interface, and reconcile() then corrects the definition.
             operation.finish(Answer.of(
                     ExitCode.NEEDS_ATTENTION,
                     "the change failed and clients may be unable to reach the group: " + result.error()

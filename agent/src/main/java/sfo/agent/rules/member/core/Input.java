@@ -16,6 +16,7 @@ import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.Hello.GroupClaim;
+import sfo.protocol.plan.Step;
 
 /** An input to a group member. {@code requestId} identifies the operator's request that receives the answer. */
 public sealed interface Input {
@@ -85,7 +86,10 @@ public sealed interface Input {
     record ServerEnded() implements Input {}
 
     /** The serving saga has probed its resources. */
-    record ResourcesProbed(String saga, List<String> faults) implements Input {}
+    record ResourcesProbed(String saga, List<Step> missing, List<String> problems) implements Input {}
+
+    /** The serving saga has applied missing resources again. */
+    record Reapplied(String saga, List<String> errors) implements Input {}
 
     /** Answers {@link MemberEffect.CheckHealth}. */
     record HealthChecked(Optional<String> term, List<Fault> faults) implements Input {}

@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 import sfo.agent.rules.health.Ladder;
 import sfo.agent.rules.health.Ladder.Rung;
 import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.failover.AutomaticFailover;
@@ -15,21 +16,20 @@ import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.lease.LeaseState;
 import sfo.agent.rules.member.replication.ReplicaVote;
-import sfo.agent.rules.member.serving.ServiceMonitor;
 import sfo.agent.rules.readiness.VoteRules;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.Health;
+import sfo.protocol.plan.Step;
 
-/** Climbs the {@link Ladder} on the appliance that owns the claim, and reports where it stands. */
+/** Starts every repair and handover that a fault of the claim's owner calls for, and reports the owner's health. */
 public final class Escalation {
     private final DecisionContext context;
     private final HealthMachine health;
     private final ReplicaVote vote;
     private final LeaseMachine lease;
-    private final ServiceMonitor monitor;
     private final HandoverPreparation preparation;
     private final AutomaticFailover automatic;
 
@@ -38,14 +38,12 @@ public final class Escalation {
             HealthMachine health,
             ReplicaVote vote,
             LeaseMachine lease,
-            ServiceMonitor monitor,
             HandoverPreparation preparation,
             AutomaticFailover automatic) {
         this.context = context;
         this.health = health;
         this.vote = vote;
         this.lease = lease;
-        this.monitor = monitor;
         this.preparation = preparation;
         this.automatic = automatic;
     }
@@ -64,6 +62,19 @@ public final class Escalation {
             repair(fault);
         } else {
             handoverFor().ifPresent(to -> handOver(fault, to));
+        }
+    }
+
+    /**
+     * Applies missing servers and interfaces again. That stops nothing, so it has no limit on attempts. The probes go on
+     * meanwhile, so that a restart that hangs on failed storage does not delay the {@link Ladder}.
+     */
+    public void onInspected(Input.ResourcesProbed result) {
+        List<Step> due = health.onInspected(result);
+        if (!due.isEmpty()) {
+            context.warn("group " + context.group() + ": restarting failed resources: "
+                    + String.join("; ", result.problems()));
+            context.tellSaga(result.saga(), new SagaRequest.Reapply(due));
         }
     }
 
@@ -134,7 +145,7 @@ public final class Escalation {
         if (vote.isHolding()) {
             found.add(Fault.Kind.OTHER.hangs("writes", "writes are held for the replica vote"));
         }
-        if (!monitor.faults().isEmpty() || !context.journal().skipped().isEmpty()) {
+        if (!health.brokenResources().isEmpty() || !context.journal().skipped().isEmpty()) {
             found.add(Fault.Kind.OTHER.fails("resources", "some resources are not running"));
         }
         return found.stream();

@@ -17,11 +17,11 @@ import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.election.ElectionMachine;
 import sfo.agent.rules.member.handover.HandoverGiver;
+import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.liveness.PeerState;
 import sfo.agent.rules.member.replication.LocalReplicas;
-import sfo.agent.rules.member.serving.ServiceMonitor;
 import sfo.agent.rules.readiness.CheckVerdict;
 import sfo.agent.rules.readiness.FailoverAdvice;
 import sfo.agent.rules.readiness.FenceRules;
@@ -48,7 +48,7 @@ public final class Preflight {
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
     private final LeaseMachine lease;
-    private final ServiceMonitor monitor;
+    private final HealthMachine health;
     private final HandoverGiver giver;
     private final ElectionMachine election;
 
@@ -57,14 +57,14 @@ public final class Preflight {
             LivenessMachine liveness,
             LocalReplicas replicas,
             LeaseMachine lease,
-            ServiceMonitor monitor,
+            HealthMachine health,
             HandoverGiver giver,
             ElectionMachine election) {
         this.context = context;
         this.liveness = liveness;
         this.replicas = replicas;
         this.lease = lease;
-        this.monitor = monitor;
+        this.health = health;
         this.giver = giver;
         this.election = election;
     }
@@ -341,7 +341,7 @@ public final class Preflight {
                 context.self(),
                 replicas.states(),
                 List.copyOf(liveness.memory().heartbeats().keySet()),
-                monitor.faults()));
+                health.brokenResources()));
         assessment.reasons().stream().filter(ReasonCode.STARTED_AT_BOOT::isOf).forEach(reasons::add);
         return CheckVerdict.of(context.group(), context.self(), true, reasons, Optional.empty());
     }

@@ -25,6 +25,8 @@ import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.rules.readiness.MoveRules;
 import sfo.agent.rules.readiness.UndoRules;
+import sfo.agent.rules.saga.RepairRules;
+import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
@@ -35,8 +37,9 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
+import sfo.protocol.plan.Step;
 
-/** Asks for the health probes, remembers their results, and tells the other machines whether a standby is healthier. */
+/** Asks for probes and inspections, remembers their results, and tells the other machines whether a standby is healthier. */
 public final class HealthMachine {
     private final DecisionContext context;
     private final LivenessMachine liveness;
@@ -58,6 +61,14 @@ public final class HealthMachine {
     // The probes
 
     public void onTick() {
+        probe();
+        if (context.isPast(memory.inspectAt()) && mayInspect()) {
+            memory = memory.withInspection(inspection(), context.deadline(Ladder.INSPECTION));
+            context.tellSaga(term().orElseThrow(), new SagaRequest.Look());
+        }
+    }
+
+    private void probe() {
         memory = memory.withUnservedSince(
                 isUnserved()
                         ? OptionalLong.of(
@@ -111,13 +122,7 @@ public final class HealthMachine {
             long now = context.now().nanos();
             seenAt.put(fault.resource(), shared ? now : before.seenAt().getOrDefault(fault.resource(), now));
         }
-        memory = new HealthMemory(
-                term(),
-                Optional.of(checked.faults()),
-                Map.copyOf(seenAt),
-                before.repairs(),
-                false,
-                memory.unservedSince());
+        memory = memory.withFaults(term(), Optional.of(checked.faults()), Map.copyOf(seenAt), before.repairs(), false);
         if (!checked.faults().equals(before.faults().orElse(List.of()))) {
             context.warn("group " + context.group() + ": "
                     + (checked.faults().isEmpty()
@@ -172,6 +177,60 @@ public final class HealthMachine {
         return areWritesHeld();
     }
 
+    // Inspections
+
+    private boolean mayInspect() {
+        return context.isActive()
+                && context.operation().isIdle()
+                && !isRepairing()
+                && !areWritesHeld()
+                && faults().stream().noneMatch(Ladder::barsInspection);
+    }
+
+    /** Inspects as soon as no operation is in progress. */
+    public void inspectSoon() {
+        memory = memory.withInspection(inspection(), context.now().nanos());
+    }
+
+    private Inspection inspection() {
+        return memory.inspection().term().equals(term()) ? memory.inspection() : Inspection.NONE;
+    }
+
+    /** A message for each resource of the plan that is not in place. */
+    public List<String> brokenResources() {
+        return inspection().problems();
+    }
+
+    /** Returns the steps that are due to be applied again. */
+    public List<Step> onInspected(Input.ResourcesProbed result) {
+        if (!term().equals(Optional.of(result.saga()))) {
+            return List.of();
+        }
+        Inspection last = inspection();
+        // A result that overtakes a repair may describe the state before it.
+        List<Step> due =
+                mayInspect() && !last.reapplying() ? RepairRules.toMend(result.missing(), last.missing()) : List.of();
+        // During a repair, the status keeps the reason why the previous one failed.
+        remember(result.missing(), due.isEmpty() ? result.problems() : last.problems(), !due.isEmpty());
+        return due;
+    }
+
+    public void onReapplied(Input.Reapplied result) {
+        if (term().equals(Optional.of(result.saga()))) {
+            remember(result.errors().isEmpty() ? List.of() : inspection().missing(), result.errors(), false);
+        }
+    }
+
+    private void remember(List<Step> missing, List<String> problems, boolean reapplying) {
+        if (!problems.equals(brokenResources())) {
+            context.warn("group " + context.group() + ": "
+                    + (problems.isEmpty() ? "all resources are online again" : String.join("; ", problems)));
+        }
+        memory = memory.withInspection(
+                new Inspection(term(), missing, problems, reapplying),
+                problems.isEmpty() ? memory.inspectAt() : context.deadline(Ladder.REINSPECTION));
+    }
+
     // Repairs
 
     public int repairs(Fault fault) {
@@ -191,13 +250,12 @@ public final class HealthMachine {
 
     public void onRepairing(Fault fault) {
         var repair = new HealthMemory.Repair(fault.resource(), context.now().nanos());
-        memory = new HealthMemory(
+        memory = memory.withFaults(
                 term(),
                 current().faults(),
                 Map.of(),
                 Stream.concat(recentRepairs(), Stream.of(repair)).toList(),
-                true,
-                memory.unservedSince());
+                true);
     }
 
     /** The faults stay reported until the next probe, but nothing more is done about them before it. */
@@ -206,10 +264,10 @@ public final class HealthMachine {
             if (!repaired.error().isEmpty()) {
                 context.warn("group " + context.group() + ": the repair failed: " + repaired.error());
             }
-            memory = new HealthMemory(
-                    term(), memory.faults(), Map.of(), memory.repairs(), false, memory.unservedSince());
-            onTick();
+            memory = memory.withFaults(term(), memory.faults(), Map.of(), memory.repairs(), false);
+            probe();
         }
+        inspectSoon();
     }
 
     // The standby

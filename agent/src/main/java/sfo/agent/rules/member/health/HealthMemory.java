@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import sfo.agent.rules.health.Ladder;
 import sfo.protocol.model.Fault;
 
 /**
@@ -14,6 +15,7 @@ import sfo.protocol.model.Fault;
  * @param seenAt by resource, when its fault was first reported
  * @param repairs the recent repairs, oldest first
  * @param unservedSince since when this appliance has owned the claim without serving the group, whatever the term
+ * @param inspectAt the earliest time of the next inspection
  */
 public record HealthMemory(
         Optional<String> term,
@@ -21,12 +23,38 @@ public record HealthMemory(
         Map<String, Long> seenAt,
         List<Repair> repairs,
         boolean repairing,
-        OptionalLong unservedSince) {
-    public static final HealthMemory EMPTY =
-            new HealthMemory(Optional.empty(), Optional.empty(), Map.of(), List.of(), false, OptionalLong.empty());
+        OptionalLong unservedSince,
+        Inspection inspection,
+        long inspectAt) {
+    static final HealthMemory EMPTY = fresh(0);
+
+    public static HealthMemory fresh(long nanos) {
+        return new HealthMemory(
+                Optional.empty(),
+                Optional.empty(),
+                Map.of(),
+                List.of(),
+                false,
+                OptionalLong.empty(),
+                Inspection.NONE,
+                nanos + Ladder.REINSPECTION.toNanos());
+    }
+
+    HealthMemory withFaults(
+            Optional<String> term,
+            Optional<List<Fault>> faults,
+            Map<String, Long> seenAt,
+            List<Repair> repairs,
+            boolean repairing) {
+        return new HealthMemory(term, faults, seenAt, repairs, repairing, unservedSince, inspection, inspectAt);
+    }
 
     HealthMemory withUnservedSince(OptionalLong since) {
-        return new HealthMemory(term, faults, seenAt, repairs, repairing, since);
+        return new HealthMemory(term, faults, seenAt, repairs, repairing, since, inspection, inspectAt);
+    }
+
+    HealthMemory withInspection(Inspection last, long nextAt) {
+        return new HealthMemory(term, faults, seenAt, repairs, repairing, unservedSince, last, nextAt);
     }
 
     public record Repair(String resource, long at) {}

@@ -62,7 +62,6 @@ public final class ResumeMachine {
     private final Claims claims;
     private final ElectionMachine election;
     private final Sagas sagas;
-    private final ServiceMonitor monitor;
     private ResumeMemory memory;
 
     public ResumeMachine(
@@ -74,8 +73,7 @@ public final class ResumeMachine {
             HealthMachine health,
             Claims claims,
             ElectionMachine election,
-            Sagas sagas,
-            ServiceMonitor monitor) {
+            Sagas sagas) {
         this.context = context;
         this.operation = context.operation();
         this.memory = memory;
@@ -86,7 +84,6 @@ public final class ResumeMachine {
         this.claims = claims;
         this.election = election;
         this.sagas = sagas;
-        this.monitor = monitor;
     }
 
     public ResumeMemory memory() {
@@ -118,7 +115,7 @@ public final class ResumeMachine {
 
     private boolean needsRestart(OperatorRequest.Resume request) {
         return request.restart()
-                || !monitor.faults().isEmpty()
+                || !health.brokenResources().isEmpty()
                 || !health.faults().isEmpty()
                 || !request.skip().equals(context.journal().skipped());
     }
@@ -413,7 +410,6 @@ public final class ResumeMachine {
         if (restarts) {
             OperatorRequest.Resume request =
                     operation.request(OperatorRequest.Resume.class).orElseThrow();
-            monitor.clearFaults();
             sagas.skip(request.skip());
             operation.run(sagas.openResume(
                     request.by(),

@@ -35,6 +35,9 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.OtherCopies;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.plan.Phase;
+import sfo.protocol.plan.Resource;
+import sfo.protocol.plan.Step;
 
 /** Members a and b and witness w exchange their real heartbeats, and the probes of a find faults. */
 class EscalationTest {
@@ -42,6 +45,8 @@ class EscalationTest {
     private static final Fault DISK = Kind.DISK.fails("tank", "dead");
     private static final Fault SERVER = Kind.SERVER.fails("smb", "gone");
     private static final Fault LINK = Kind.LINK.fails("fo0", "down");
+    private static final Step UNIT =
+            new Step("unit", Phase.SERVERS, new Resource.GroupHost("unit"), List.of(), 1000, true);
 
     private OneMember a;
     private OneMember b;
@@ -206,6 +211,56 @@ class EscalationTest {
         assertThat(HealthViews.ofOwner("a", reported, false)).singleElement().matches(ReasonCode.NOT_SERVED::isOf);
         assertThat(b.on(new Input.Tick()).beat("a").health().orElseThrow().faults())
                 .isEmpty();
+    }
+
+    private boolean reappliesMissingUnit() {
+        String saga = a.state.servingSaga().orElseThrow();
+        a.on(new Input.ResourcesProbed(saga, List.of(UNIT), List.of("gone")));
+        return a.effects().contains(new MemberEffect.Saga(saga, new SagaRequest.Reapply(List.of(UNIT))));
+    }
+
+    private void reapplied(String... errors) {
+        a.on(new Input.Reapplied(a.state.servingSaga().orElseThrow(), List.of(errors)));
+    }
+
+    @Test
+    void reappliesAResourceThatWasMissedTwiceUntilItWorks() {
+        assertThat(reappliesMissingUnit()).isFalse();
+        assertThat(reappliesMissingUnit()).isTrue();
+        for (int attempt = 0; attempt <= Ladder.MOST_REPAIRS; attempt++) {
+            reapplied("cannot start");
+            assertThat(reappliesMissingUnit()).isTrue();
+            assertThat(a.brokenResources()).containsExactly("cannot start");
+        }
+        reapplied();
+        assertThat(a.brokenResources()).isEmpty();
+        assertThat(reappliesMissingUnit()).isFalse();
+    }
+
+    @Test
+    void repeatsAnUnansweredReapplyOnlyAfterTwoMoreInspections() {
+        assertThat(reappliesMissingUnit()).isFalse();
+        assertThat(reappliesMissingUnit()).isTrue();
+        assertThat(reappliesMissingUnit()).isFalse();
+        assertThat(reappliesMissingUnit()).isTrue();
+    }
+
+    @Test
+    void reappliesNothingIfTheDiskFailedDuringTheInspection() {
+        start(MANUAL);
+        assertThat(reappliesMissingUnit()).isFalse();
+        find(a, DISK);
+        assertThat(reappliesMissingUnit()).isFalse();
+        find(a);
+        assertThat(reappliesMissingUnit()).isTrue();
+    }
+
+    @Test
+    void handsOverWithoutWaitingForAReapply() {
+        assertThat(reappliesMissingUnit()).isFalse();
+        assertThat(reappliesMissingUnit()).isTrue();
+        find(a, DISK);
+        assertThat(handsOver()).isTrue();
     }
 
     @Test

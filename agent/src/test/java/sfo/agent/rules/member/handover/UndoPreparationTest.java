@@ -251,35 +251,35 @@ class UndoPreparationTest {
     @Test
     void warnsOnceOfBrokenResourcesAndProbesThemSooner() {
         OneMember b = OneMember.serving("b", GROUP, B2).at(5_000).tick();
-        b.on(new Input.ResourcesProbed("files-2", List.of("x", "y")));
+        b.on(new Input.ResourcesProbed("files-2", List.of(), List.of("x", "y")));
         assertThat(b.effects()).containsExactly(new MemberEffect.Warn("group files: x; y"));
-        assertThat(b.memory.monitor().faults()).containsExactly("x", "y");
-        assertThat(b.on(new Input.ResourcesProbed("files-2", List.of("x", "y"))).effects())
+        assertThat(b.brokenResources()).containsExactly("x", "y");
+        assertThat(b.on(new Input.ResourcesProbed("files-2", List.of(), List.of("x", "y")))
+                        .effects())
                 .isEmpty();
         assertThat(b.at(9_999).tick().effects()).doesNotContain(LOOK);
         assertThat(b.at(10_000).tick().effects()).contains(LOOK);
-        b.on(new Input.ResourcesProbed("files-1", List.of("z")));
-        assertThat(b.memory.monitor().faults())
-                .as("another saga's result is ignored")
-                .containsExactly("x", "y");
-        b.on(new Input.ResourcesProbed("files-2", List.of()));
+        b.on(new Input.ResourcesProbed("files-1", List.of(), List.of("z")));
+        assertThat(b.brokenResources()).as("another saga's result is ignored").containsExactly("x", "y");
+        b.on(new Input.ResourcesProbed("files-2", List.of(), List.of()));
         assertThat(b.effects()).containsExactly(new MemberEffect.Warn("group files: all resources are online again"));
         assertThat(b.at(39_999).tick().effects()).as("healthy again").doesNotContain(LOOK);
-        b.on(new Input.ResourcesProbed("files-2", List.of("x")));
+        b.on(new Input.ResourcesProbed("files-2", List.of(), List.of("x")));
         b.booted("next").tick();
-        assertThat(b.memory.monitor().faults()).isEmpty();
+        assertThat(b.brokenResources()).isEmpty();
     }
 
     @Test
     void restartsBrokenGroupUnderSameClaimOnResume() {
-        OneMember b = OneMember.serving("b", GROUP, B2).on(new Input.ResourcesProbed("files-2", List.of("x")));
+        OneMember b =
+                OneMember.serving("b", GROUP, B2).on(new Input.ResourcesProbed("files-2", List.of(), List.of("x")));
         b.wants(new OperatorRequest.Resume(OneMember.ROOT));
         assertThat(b.events()).containsExactly(new GroupEvent.OperationReopened(6, "files-2", "resume", NOON));
         assertThat(b.told("files-2")).containsExactly(new SagaInput.Release("stopped for a restart"));
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.UNDONE, "taken down");
         assertThat(b.opened().saga()).isEqualTo("files-2.2");
         assertThat(b.opened().order().by()).isEqualTo(OneMember.ROOT);
-        assertThat(b.memory.monitor().faults()).isEmpty();
+        assertThat(b.brokenResources()).isEmpty();
         assertThat(b.answered()).isEmpty();
         assertThat(b.state.claim()).isEqualTo(B2);
         b.ended("files-2.2", Kind.RESUME, "b", Outcome.DONE, "");
@@ -289,7 +289,8 @@ class UndoPreparationTest {
     /** A failure would increase the backoff of automatic resumes and be reported in the status. */
     @Test
     void doesNotCountRestartAsFailedResume() {
-        OneMember b = OneMember.serving("b", GROUP, B2).on(new Input.ResourcesProbed("files-2", List.of("x")));
+        OneMember b =
+                OneMember.serving("b", GROUP, B2).on(new Input.ResourcesProbed("files-2", List.of(), List.of("x")));
         b.wants(new OperatorRequest.Resume(OneMember.ROOT));
         b.ended("files-2", Kind.RESUME, "b", Outcome.UNDONE, "taken down");
         assertThat(b.memory.resume().failures()).isZero();
@@ -298,7 +299,8 @@ class UndoPreparationTest {
 
     @Test
     void doesNotRestartGroupClaimedByAnotherMember() {
-        OneMember b = OneMember.serving("b", GROUP, B2).on(new Input.ResourcesProbed("files-2", List.of("x")));
+        OneMember b =
+                OneMember.serving("b", GROUP, B2).on(new Input.ResourcesProbed("files-2", List.of(), List.of("x")));
         b.wants(new OperatorRequest.Resume(OneMember.ROOT));
         b.hears(Sample.busy("a", claim(3, "a")));
         b.ended("files-2", Kind.FAILOVER, "a", Outcome.UNDONE, "taken down");
