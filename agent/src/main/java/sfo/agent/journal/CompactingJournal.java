@@ -6,8 +6,13 @@ import com.typesafe.config.Config;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Supplier;
+import org.iq80.leveldb.DBIterator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import scala.Function1;
 import scala.collection.immutable.Seq;
 import scala.concurrent.Future;
 import scala.runtime.BoxedUnit;
@@ -21,6 +26,14 @@ public final class CompactingJournal extends LeveldbJournal {
     private static final Logger LOG = LoggerFactory.getLogger(CompactingJournal.class);
 
     private final Map<String, Integer> edits = new HashMap<>();
+
+    /**
+     * Akka replays on other threads, and closes the database without waiting for them. The native library then reads
+     * freed memory, which crashes the JVM.
+     */
+    private final ReadWriteLock access = new ReentrantReadWriteLock();
+
+    private boolean closed;
 
     public CompactingJournal(Config config) {
         super(config);
@@ -40,6 +53,39 @@ public final class CompactingJournal extends LeveldbJournal {
             }
         }
         return written;
+    }
+
+    @Override
+    public <R> R withIterator(Function1<DBIterator, R> body) {
+        return whileOpen(() -> super.withIterator(body));
+    }
+
+    @Override
+    public long readHighestSequenceNr(int entity) {
+        return whileOpen(() -> super.readHighestSequenceNr(entity));
+    }
+
+    private <R> R whileOpen(Supplier<R> read) {
+        access.readLock().lock();
+        try {
+            if (closed) {
+                throw new IllegalStateException("the journal is closed");
+            }
+            return read.get();
+        } finally {
+            access.readLock().unlock();
+        }
+    }
+
+    @Override
+    public void postStop() {
+        access.writeLock().lock();
+        try {
+            closed = true;
+            super.postStop();
+        } finally {
+            access.writeLock().unlock();
+        }
     }
 
     private void compact(String persistenceId) {
