@@ -38,6 +38,8 @@ public enum Feature {
     UNITS,
     /** The agent stores and applies {@link ServerSettings}. */
     SERVER_SETTINGS,
+    /** The agent stores and applies {@link ServerSettings#nfs3Locks}. */
+    NFS3_LOCKS,
     /** On managed DRBD, the agent holds writes, changes its peer, takes snapshots and converts volumes. */
     DRBD_ENGINE,
     /** The agent accepts a lease that {@linkplain Lease#isShort is short}, and confirms it at once. */

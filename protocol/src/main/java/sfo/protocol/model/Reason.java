@@ -2,6 +2,7 @@ package sfo.protocol.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * Why a failover would be refused or lossy, or something else needs an operator.
@@ -10,15 +11,22 @@ import java.util.Objects;
  * @param text what is wrong, where, on what evidence
  * @param mend the next command to type, or what to do
  * @param resource the name of the one resource that is concerned, such as {@code unit:db.service}; or empty
+ * @param seconds the longest time that the condition can last, if it ends by itself
  */
 public record Reason(
         String code,
         Weight weight,
         String text,
         String mend,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) String resource) {
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) String resource,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) Optional<Integer> seconds) {
     public Reason {
         resource = Objects.requireNonNullElse(resource, "");
+        seconds = Objects.requireNonNullElse(seconds, Optional.empty());
+    }
+
+    public Reason(String code, Weight weight, String text, String mend, String resource) {
+        this(code, weight, text, mend, resource, Optional.empty());
     }
 
     public Reason(String code, Weight weight, String text, String mend) {
@@ -26,15 +34,19 @@ public record Reason(
     }
 
     public Reason about(String name) {
-        return new Reason(code, weight, text, mend, name);
+        return new Reason(code, weight, text, mend, name, seconds);
+    }
+
+    public Reason lasting(int atMostSeconds) {
+        return new Reason(code, weight, text, mend, resource, Optional.of(atMostSeconds));
     }
 
     public Reason withWeight(Weight other) {
-        return new Reason(code, other, text, mend, resource);
+        return new Reason(code, other, text, mend, resource, seconds);
     }
 
     public Reason withRemedy(String other) {
-        return new Reason(code, weight, text, other, resource);
+        return new Reason(code, weight, text, other, resource, seconds);
     }
 
     public enum Weight {

@@ -416,6 +416,21 @@ public enum ReasonCode {
             "An NFS export contains a POSIX ACL that the installed NFS-Ganesha cannot enforce",
             "Use the [kernel server](../shares/nfs-locks.md#posix-acls), or set `Disable_ACL=true` on the export",
             Weight.WARNS),
+    NFS_GRACE(
+            Area.HOST,
+            "The NFS server is [waiting for a client](../shares/nfs-locks.md#the-grace-period) to reclaim its state",
+            "Wait. If the client is switched off, run `sfo share end-grace`",
+            Weight.WARNS),
+    NFS_GRACE_EXPECTED(
+            Area.HOST,
+            "After a move or an undo, the NFS server will wait for this client. `sfo check` does not report this",
+            "If the client is idle, access its mount afterwards",
+            Weight.WARNS),
+    NFS_LOCKS_REFUSED(
+            Area.HOST,
+            "NFSv3 locks are on, but a member lacks `rpc.statd`, or the volume had no room for its records",
+            "Install `nfs-common` or make room, then move the group",
+            Weight.WARNS),
     NFS_REMOUNT_NEEDED(
             Area.HOST,
             "An NFS export is on a snapshot-replicated volume, so its file handles go stale at a failover",

@@ -1,12 +1,18 @@
 package sfo.protocol.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+
 /**
  * The settings of a group's SMB and NFS servers.
  *
  * @param relaxed whether the servers may acknowledge changes other than writes before they are stored
  * @param nfsLease how long an NFSv4 client can be silent without losing its locks, in seconds
+ * @param nfs3Locks whether NFSv3 clients can lock files. It is turned on when a group is created
  */
-public record ServerSettings(boolean relaxed, int nfsLease) {
+public record ServerSettings(
+        boolean relaxed,
+        int nfsLease,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean nfs3Locks) {
     /** The kernel's NFS server accepts no shorter lease. */
     public static final int SHORTEST_LEASE = 10;
 
@@ -25,11 +31,19 @@ public record ServerSettings(boolean relaxed, int nfsLease) {
         }
     }
 
+    public ServerSettings(boolean relaxed, int nfsLease) {
+        this(relaxed, nfsLease, false);
+    }
+
+    public ServerSettings withNfs3Locks(boolean changed) {
+        return new ServerSettings(relaxed, nfsLease, changed);
+    }
+
     public ServerSettings withRelaxed(boolean changed) {
-        return new ServerSettings(changed, nfsLease);
+        return new ServerSettings(changed, nfsLease, nfs3Locks);
     }
 
     public ServerSettings withNfsLease(int seconds) {
-        return new ServerSettings(relaxed, seconds);
+        return new ServerSettings(relaxed, seconds, nfs3Locks);
     }
 }

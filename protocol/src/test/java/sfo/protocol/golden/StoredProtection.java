@@ -31,6 +31,9 @@ final class StoredProtection {
                 .withUnits(List.of("postgresql@15-main.service"));
         ServerSettings settings = new ServerSettings(true, 30);
         Map<String, Object> all = new TreeMap<>(ofTheVote());
+        all.put(
+                "group-event.defined.nfs3-locks",
+                new GroupEvent.Defined(1, Stored.GROUP.withServerSettings(settings.withNfs3Locks(true)), Stored.AT));
         all.putAll(Map.of(
                 "group-event.defined.protected",
                 new GroupEvent.Defined(1, group, Stored.AT),
