@@ -1,6 +1,6 @@
 #!/bin/sh
 # build.sh DIRECTORY
-# Compiles the libraries that are preloaded into a group's servers, and the backing guard. Maven packs them into the module's jar.
+# Compiles the libraries that are preloaded into a group's servers, and the helper programs. Maven packs them into the module's jar.
 set -eu
 command -v gcc >/dev/null || {
     echo "the build needs a C compiler; on Debian, run: apt-get install gcc libc6-dev" >&2
@@ -15,3 +15,8 @@ for source in "${0%/*}"/*.c; do
 done
 gcc -std=gnu11 -O2 -Wall -Wextra -Werror -fstack-protector-strong -fPIE -pie -s \
     -Wl,-z,relro,-z,now -o "$1/backing-guard" "${0%/*}/programs/backing-guard.c"
+nfs=${0%/*}/nfs
+gcc -std=gnu11 -O2 -Wall -Wextra -Werror -U_FORTIFY_SOURCE -fstack-protector-strong -fPIC -shared -s -fvisibility=hidden \
+    -Wl,-z,relro,-z,now -o "$1/ganesha-recovery.so" "$nfs/ganesha.c" "$nfs/recovery.c" "$nfs/rpc.c"
+gcc -std=gnu11 -O2 -Wall -Wextra -Werror -fstack-protector-strong -fPIE -pie -s \
+    -Wl,-z,relro,-z,now -o "$1/nfsd-recovery" "$nfs/nfsd.c" "$nfs/queue.c" "$nfs/recovery.c" "$nfs/rpc.c"

@@ -96,6 +96,11 @@ public interface Host {
         return List.of();
     }
 
+    /** Makes the group's NFS server stop waiting for clients to reclaim their state. Returns a message for the operator. */
+    default String endNfsGrace(String group, Call call) throws HostException {
+        return "the NFS server of " + group + " is not waiting for any client";
+    }
+
     /** What would keep the group's systemd units from starting on this host. */
     default List<Reason> probeUnits(GroupDefinition group, Call call) throws HostException {
         return group.units().stream()

@@ -59,6 +59,7 @@ import sfo.ops.share.StartedAtBoot;
 import sfo.ops.share.UnwritableShares;
 import sfo.ops.share.nfs.KernelNfsAdapter;
 import sfo.ops.share.nfs.NfsFindings;
+import sfo.ops.share.nfs.NfsGrace;
 import sfo.ops.share.nfs.NfsServerAdapter;
 import sfo.ops.share.smb.DomainMember;
 import sfo.ops.share.smb.InstalledModules;
@@ -347,8 +348,10 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public List<Reason> probeShares(GroupDefinition group, boolean served, Call call) throws HostException {
         boolean kernel = group.byKernel().contains(KernelServer.NFS);
-        return new NfsFindings()
-                .of(settings.appliance(), group.shares(), kernel, served ? mounts(group) : Map.of(), call);
+        List<Reason> found = new ArrayList<>(NfsFindings.ofDefaultLocks(settings.appliance(), group));
+        found.addAll(new NfsFindings()
+                .of(settings.appliance(), group.shares(), kernel, served ? mounts(group) : Map.of(), call));
+        return found;
     }
 
     @Override
@@ -357,7 +360,13 @@ public final class LinuxHost implements Host, AutoCloseable {
                 new ServerFindings(servers).of(group, mounts(group).values()));
         found.addAll(UnwritableShares.of(group.shares(), mounts(group)));
         found.addAll(ReservationFindings.of(group, this::mountPoint, call));
+        found.addAll(new NfsGrace(servers, group.name()).expected());
         return found;
+    }
+
+    @Override
+    public String endNfsGrace(String group, Call call) throws HostException {
+        return new NfsGrace(servers, group).end(call);
     }
 
     @Override
@@ -369,6 +378,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     public List<Reason> unusable(GroupDefinition group, Call call) throws HostException {
         List<Reason> found = new ArrayList<>(network.hostLinkFaults(group, settings.appliance()));
         found.addAll(restores.report(group, offline.report(group, mounts(group))));
+        found.addAll(NfsFindings.ofServer(servers, group.name()));
         for (String unit : group.units()) {
             units.outage(group.name(), unit, call).ifPresent(found::add);
         }

@@ -14,7 +14,7 @@ import sfo.ops.server.GroupServers.Server;
 public enum Preload {
     SYNC_CHANGES("sync-changes.so"),
     BATCH_WRITE_SAME("batch-write-same.so"),
-    END_GRACE("end-grace.so");
+    GANESHA_RECOVERY("ganesha-recovery.so");
 
     /** A comment line for the configuration of a server that runs with {@link #SYNC_CHANGES}. */
     public static final String SYNCED = "# Every change is flushed by sync-changes.so.\n";
@@ -30,18 +30,22 @@ public enum Preload {
             throws HostException {
         Path script = servers.script("preload.sh", server);
         for (Preload library : libraries) {
-            Path copy = server.file(library.file);
-            try (InputStream in = Preload.class.getResourceAsStream(library.file)) {
-                if (in == null) {
-                    throw new HostException(
-                            "the bundled library " + library.file + " is missing; reinstall the agent package");
-                }
-                Files.write(copy, in.readAllBytes());
-            } catch (IOException e) {
-                throw new HostException("cannot write " + copy + ": " + e.getMessage(), e);
-            }
+            unpack(server, library.file);
         }
         return List.of("/bin/sh", script.toString());
+    }
+
+    /** Copies a bundled library or program to the server's directory. */
+    public static void unpack(Server server, String name) throws HostException {
+        Path copy = server.file(name);
+        try (InputStream in = Preload.class.getResourceAsStream(name)) {
+            if (in == null) {
+                throw new HostException("the bundled file " + name + " is missing; reinstall the agent package");
+            }
+            Files.write(copy, in.readAllBytes());
+        } catch (IOException e) {
+            throw new HostException("cannot write " + copy + ": " + e.getMessage(), e);
+        }
     }
 
     /**

@@ -1,5 +1,5 @@
 #!/bin/sh
-# kernel-nfs.sh start|change|stop FOLDER [GROUP STATE]
+# kernel-nfs.sh start|queue|change|silence|stop FOLDER [GROUP STATE]
 # The kernel's NFS server in the group host, which knows nothing of the host's own. In FOLDER: "binds" and "exports", tables of what is
 # exported, and "gone", paths that are exported no more. STATE is where nfsdcld keeps which clients may reclaim.
 set -e
@@ -35,21 +35,60 @@ start)
     nfsdcld -p /run/rpc_pipefs -s "$4"
     rpc.mountd
     exported "$2"
-    rpc.nfsd
-    # no lock of NFSv3 is reclaimed; until that ends those of NFSv4 would wait for it
-    echo Y >/proc/fs/lockd/nlm_end_grace
-    : >"$2/ready"
+    # If the monitor cannot record a client, lockd refuses each NFSv3 lock at once.
+    mkdir -p /run/no-locks/current /run/no-locks/previous
+    mkdir -m 500 /run/no-locks/current/sm
+    if command -v rpc.statd >/dev/null; then
+        /bin/sh "$2/status-monitor.sh" "$2" "${SFO_NFS_MONITOR:-/run/no-locks}" "$SFO_NFS_GRACE"
+    fi
+    # The host's /run is often mounted noexec.
+    install "$2/nfsd-recovery" /run
+    /run/nfsd-recovery || {
+        echo "nfsd-recovery has failed; grace periods will wait for all clients"
+        rm -f "$SFO_NFS_STATE/nfs-holders" "$2/waits"
+        sync "$SFO_NFS_STATE"
+        rpc.nfsd
+        : >"$2/ready"
+    }
     trap - EXIT
     # a unit of systemd's lives as long as its first process
     exec sleep infinity
     ;;
+queue)
+    # Replies wait for nfsd-recovery, which marks one to let its connection bypass the queue.
+    nft -f - <<END
+table inet sfo_nfsd {
+    set busy4 { type ipv4_addr . inet_service; flags dynamic, timeout; timeout 1s; }
+    set busy6 { type ipv6_addr . inet_service; flags dynamic, timeout; timeout 1s; }
+    chain hold {
+        type filter hook output priority 0
+        ip daddr . tcp dport @busy4 accept
+        ip6 daddr . tcp dport @busy6 accept
+        tcp sport 2049 queue num 2049 bypass
+    }
+    chain released {
+        type filter hook output priority 1
+        meta mark 2049 update @busy4 { ip daddr . tcp dport }
+        meta mark 2049 update @busy6 { ip6 daddr . tcp dport }
+    }
+}
+END
+    ;;
 change) exported "$2" ;;
+silence)
+    ip -4 rule add priority 2049 ipproto tcp sport 2049 blackhole
+    [ ! -e /proc/net/if_inet6 ] || ip -6 rule add priority 2049 ipproto tcp sport 2049 blackhole
+    : >"$2/stopping"
+    ;;
 stop)
     mount -n -t nfsd none /proc/fs/nfsd
     # Linux 6.12 rejects this write unless threads are running, although it closes the sockets.
     if [ "$(cat /proc/fs/nfsd/threads /proc/fs/nfsd/portlist)" != 0 ]; then
         echo 0 >/proc/fs/nfsd/threads || [ "$(cat /proc/fs/nfsd/threads)" = 0 ]
     fi
+    # Each of these may be absent.
+    nft delete table inet sfo_nfsd 2>/dev/null || :
+    for family in -4 -6; do ip $family rule delete priority 2049 2>/dev/null || :; done
     # it holds on to folders that it knows from requests, until a time that has passed
     for cache in nfsd.export nfsd.fh auth.unix.ip auth.unix.gid; do
         date -d '1 second' +%s >/proc/net/rpc/$cache/flush

@@ -1,25 +1,36 @@
 #!/bin/sh
-# nfs-server.sh FOLDER [MONITOR GRACE]
+# nfs-server.sh FOLDER
 # The group's rpcbind and D-Bus, at once, which return when they listen; then its NFS server in their place.
-# With MONITOR, the state directory of status-monitor.sh, NFSv3 locks are served too.
+# NfsGrace sets the SFO_NFS variables. With SFO_NFS_MONITOR, NFSv3 locks are served too.
 set -e
 rpcbind &
 rpcbind=$!
-# NFS-Ganesha 6 exits without CAP_SYS_RESOURCE unless that is allowed. Its RPC library shuts a UDP socket down after the
-# first request and then spins, which fails a kernel client's mount. Version 4 has neither fault. See NfsGlobals.
-case $(ganesha.nfsd -v) in
-*"Release = V"[234].*) ;;
-*) sed -i 's/^    Enable_UDP = /    Allow_Set_Io_Flusher_Fail = true; Enable_UDP = false; #&/' "$1/ganesha.conf" ;;
-esac &
-options=$!
+ganesha.nfsd -v >"$1/version" &
+version=$!
 bus=$(dbus-daemon --config-file="$1/dbus.conf" --fork --print-pid)
-{ wait $options && wait $rpcbind; } || {
+wait $version || :
+wait $rpcbind || {
     # nothing of a server that did not start is left
     kill "$bus"
     exit 1
 }
-if [ -n "${2:-}" ]; then
-    /bin/sh "$1/status-monitor.sh" "$1" "$2" "$3" || {
+read -r version <"$1/version" || :
+# Without a lock manager, clients wait for ever. Without a status monitor, it refuses each lock at once.
+options='s/^    Enable_NLM = false/    Enable_NLM = true; NLM_Port = 32803; #&/'
+# NFS-Ganesha 6 exits without CAP_SYS_RESOURCE unless that is allowed. Its RPC library shuts a UDP socket down after the
+# first request and then spins, which fails a kernel client's mount. Version 4 has neither fault. See NfsGlobals.
+case $version in
+*"Release = V"[234].*) ;;
+*) options="$options; s/^    Enable_UDP = /    Allow_Set_Io_Flusher_Fail = true; Enable_UDP = false; #&/" ;;
+esac
+sed -i "$options" "$1/ganesha.conf"
+# Another version could grant a lock that the preloaded library does not see.
+case $version in
+*"Release = V"[46].*) ;;
+*) export SFO_NFS_UNKNOWN_VERSION=1 ;;
+esac
+if [ -n "${SFO_NFS_MONITOR:-}" ]; then
+    /bin/sh "$1/status-monitor.sh" "$1" "$SFO_NFS_MONITOR" "$SFO_NFS_GRACE" || {
         own=$(readlink /proc/self/ns/mnt)
         for process in /proc/[0-9]*; do
             pid=${process#/proc/}

@@ -27,17 +27,11 @@ if [ -d /proc/sys/fs/nfs ]; then mount -n -t tmpfs none /proc/sys/fs/nfs; fi
 
 # The daemons run as the owner of their directory. The ID of statd can differ between appliances.
 user=$(id -u statd 2>/dev/null || echo 65534)
-chown -R "$user:65534" /var/lib/nfs
+find /var/lib/nfs ! -uid "$user" -exec chown "$user:65534" {} +
 cp "$folder/status-callout.sh" $work/callout
 chmod 755 $work/callout
 # Distributions build rpc.statd with different default directories.
 rpc.statd --state-directory-path /var/lib/nfs --no-notify --port 32765 --ha-callout $work/callout
-
-# The grace period counts from when clients can reach the server.
-restart_grace() {
-    dbus-send --bus="unix:path=$folder/dbus.sock" --print-reply --reply-timeout=2000 \
-        --dest=org.ganesha.nfsd /org/ganesha/nfsd/admin org.ganesha.nfsd.admin.grace string:0: >/dev/null
-}
 
 # A client accepts a notification only from the address that it mounted, so each address notifies all clients of its family.
 notify_from() {
@@ -58,8 +52,7 @@ notify_from() {
         esac
         cp "$record" "$own/sm.bak"
     done
-    restart_grace || echo "cannot restart the grace period; notifying from $address anyway"
-    : >$work/open
+    : >"$own/open"
     if [ -n "$(ls "$own/sm.bak")" ]; then
         chown -R "$user:65534" "$own"
         echo "$address $address" >>/etc/hosts
@@ -74,11 +67,28 @@ notify() {
     while read -r _ device _ address _; do
         notify_from "$device" "${address%/*}" &
     done <$work/addresses
-    until [ -e $work/open ]; do sleep 0.05; done
-    sleep "$grace"
-    wait
-    # Kept until now, so that another failover in the meantime notifies these clients too.
+    while read -r _ _ _ address _; do
+        until [ -e "$work/${address%/*}/open" ]; do sleep 0.05; done
+    done <$work/addresses
+    # A client does not report that it has reclaimed everything, so it gets 10 s after it has answered. Until its record is
+    # removed, the server protects its locks, and another failover notifies it again.
+    mkdir $work/answered
+    for second in $(seq "$grace"); do
+        sleep 1
+        [ -n "$(ls "$state/previous")" ] || break
+        for record in "$state"/previous/*; do
+            answered=$work/answered/${record##*/}
+            set -- "$work"/*/sm.bak/"${record##*/}"
+            if [ -e "$answered" ]; then
+                read -r since <"$answered"
+                [ $((second - since)) -lt 9 ] || rm -f "$record"
+            elif [ ! -e "$1" ]; then
+                echo "$second" >"$answered"
+            fi
+        done
+    done
     rm -f "$state"/previous/*
+    wait
 }
 
 if [ -n "$(ls "$state/previous")" ]; then

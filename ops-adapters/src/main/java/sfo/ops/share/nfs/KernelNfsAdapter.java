@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import sfo.ops.api.Adapter;
@@ -16,6 +17,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
 import sfo.protocol.model.ServerSettings;
@@ -50,6 +52,29 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
 
     /** The lease of a server that version 0.1.0 planned. */
     private static final int FORMER_LEASE = 10;
+
+    /** The fact, and the file, that are present if NFSv3 locks are on. */
+    private static final String LOCKS = "locks";
+
+    /** The bundled program that ends the grace period. */
+    private static final String RECOVERY = "nfsd-recovery";
+
+    /** A hung volume must not hold up a stop for longer. */
+    private static final Duration LAST_RECORD = Duration.ofSeconds(1);
+
+    /** The settings whose change needs a restart. */
+    private record Startup(int lease, boolean locks) {
+        static Startup of(Facts facts) {
+            return new Startup(
+                    facts.get(LEASE).isEmpty() ? FORMER_LEASE : Integer.parseInt(facts.get(LEASE)),
+                    !facts.get(LOCKS).isEmpty());
+        }
+
+        static Startup of(NfsServer resource) throws HostException {
+            return new Startup(
+                    resource.settings().map(ServerSettings::nfsLease).orElse(FORMER_LEASE), NfsLocks.enabled(resource));
+        }
+    }
 
     private static String settings(int lease, int grace) {
         return """
@@ -123,23 +148,20 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
                 || !serves
                 || loaded.isEmpty()
                 || !Files.exists(server.file(READY))
-                || !programs.keySet().containsAll(PROGRAMS)) {
-            return withLease(server, Facts.of("running", "broken", "shares", loaded));
+                || !programs.keySet().containsAll(PROGRAMS)
+                || (Files.exists(server.file(LOCKS)) && StatusMonitor.isLost(server, programs))) {
+            return withStartup(server, Facts.of("running", "broken", "shares", loaded));
         }
-        return withLease(server, Facts.of("running", "yes", "shares", loaded, "exports", exports(mountd)));
+        return withStartup(server, Facts.of("running", "yes", "shares", loaded, "exports", exports(mountd)));
     }
 
-    private static Facts withLease(Server server, Facts facts) throws HostException {
-        String lease = RunFiles.read(server.file(LEASE));
-        return lease.isEmpty() ? facts : facts.with(LEASE, lease);
-    }
-
-    private static int lease(Facts facts) {
-        return facts.get(LEASE).isEmpty() ? FORMER_LEASE : Integer.parseInt(facts.get(LEASE));
-    }
-
-    private static int lease(NfsServer resource) {
-        return resource.settings().map(ServerSettings::nfsLease).orElse(FORMER_LEASE);
+    private static Facts withStartup(Server server, Facts facts) throws HostException {
+        Facts all = facts;
+        for (String name : List.of(LEASE, LOCKS)) {
+            String value = RunFiles.read(server.file(name));
+            all = value.isEmpty() ? all : all.with(name, value);
+        }
+        return all;
     }
 
     /** Reads the export names from etab, which has one line for each client of an export. */
@@ -157,7 +179,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         try {
             KernelExports wanted = KernelExports.of(resource, addresses.current(resource));
             return facts.get("running").equals("yes")
-                    && lease(facts) == lease(resource)
+                    && Startup.of(facts).equals(Startup.of(resource))
                     && facts.get("shares").equals(wanted.text())
                     && facts.get("exports").equals(wanted.names());
         } catch (HostException wrongResource) {
@@ -168,7 +190,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     @Override
     public void apply(NfsServer resource, Call call) throws HostException {
         ShareDirectories.require(resource.shares(), resource.mounts());
-        make(resource, KernelExports.of(resource, addresses.lookUp(resource, call)), lease(resource), call);
+        make(resource, KernelExports.of(resource, addresses.lookUp(resource, call)), Startup.of(resource), call);
     }
 
     @Override
@@ -176,22 +198,22 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         if (before.isNothing()) {
             stop(resource, call);
         } else {
-            make(resource, KernelExports.parse(before.get("shares")), lease(before), call);
+            make(resource, KernelExports.parse(before.get("shares")), Startup.of(before), call);
         }
     }
 
     /** Makes the server serve these exports, by reloading it if possible and otherwise by restarting it. */
-    private void make(NfsServer resource, KernelExports wanted, int lease, Call call) throws HostException {
+    private void make(NfsServer resource, KernelExports wanted, Startup startup, Call call) throws HostException {
         Server server = server(resource);
         List<Path> seen = new ArrayList<>(List.of(Path.of(resource.state())));
         resource.mounts().values().forEach(mount -> seen.add(Path.of(mount)));
         Facts now = inspect(resource, call);
         boolean inPlace = now.get("running").equals("yes")
-                && lease(now) == lease
+                && Startup.of(now).equals(startup)
                 && servers.hiddenFrom(server, seen).isEmpty();
         if (!inPlace) {
             stop(resource, call);
-            start(resource, server, wanted, lease, seen, call);
+            start(resource, server, wanted, startup, seen, call);
             ServerResolver.install(exec, servers, server, resource.shares(), call);
         } else if (!now.get("shares").equals(wanted.text())
                 || !now.get("exports").equals(wanted.names())) {
@@ -224,28 +246,59 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         return servers.script("kernel-nfs.sh", server).toString();
     }
 
-    private void start(NfsServer resource, Server server, KernelExports wanted, int lease, List<Path> seen, Call call)
+    private void start(
+            NfsServer resource, Server server, KernelExports wanted, Startup startup, List<Path> seen, Call call)
             throws HostException {
         PortMapper.require();
         Path state = Path.of(resource.state(), "nfsdcld");
         RunFiles.folder(state, "rwx------");
         tables(server, new KernelExports(List.of()), wanted);
         servers.script("own-etc.sh", server);
-        RunFiles.write(server.file("nfs.conf"), settings(lease, NfsLease.begin(Path.of(resource.state()), lease)));
-        if (lease != FORMER_LEASE) {
-            RunFiles.write(server.file(LEASE), Integer.toString(lease));
+        Preload.unpack(server, RECOVERY);
+        int grace = NfsLease.begin(Path.of(resource.state()), startup.lease);
+        RunFiles.write(server.file("nfs.conf"), settings(startup.lease, grace));
+        if (startup.lease != FORMER_LEASE) {
+            RunFiles.write(server.file(LEASE), Integer.toString(startup.lease));
         }
-        List<String> command = List.of("unshare", "--uts", "/bin/sh", script(server), "start");
-        List<String> argv = new ArrayList<>(command);
+        if (startup.locks) {
+            RunFiles.write(server.file(LOCKS), "yes");
+        }
+        List<String> argv =
+                new ArrayList<>(NfsGrace.prepare(servers, server, Path.of(resource.state()), grace, startup.locks));
+        argv.addAll(List.of("unshare", "--uts", "/bin/sh", script(server), "start"));
         argv.addAll(List.of(server.folder().toString(), server.group(), state.toString()));
         servers.start(server, PORT, argv, seen, call);
         servers.awaitListening(server, PORT, call);
         servers.await(server, () -> "finish starting", () -> Files.exists(server.file(READY)), call);
     }
 
+    /** The kernel serves on without its daemons. The list of holders stays valid only if no reply leaves after them. */
+    private void finishRecords(NfsServer resource, Server server, Call call) throws HostException {
+        if (!Files.exists(server.file(RECOVERY)) || Files.exists(server.file("stopping")) || !serves(resource, call)) {
+            return;
+        }
+        RunFiles.delete(server.file(READY));
+        Optional<ProcessHandle> recovery =
+                Optional.ofNullable(servers.programs(server).get(RECOVERY)).flatMap(ProcessHandle::of);
+        List<String> silence =
+                List.of("/bin/sh", script(server), "silence", server.folder().toString());
+        if (recovery.isPresent()
+                && exec.run(call, GroupServers.inside(resource.group(), silence), "")
+                        .ok()) {
+            Call wait = call.atMost(LAST_RECORD);
+            while (recovery.get().isAlive() && !wait.left().isZero()) {
+                RunFiles.pause();
+            }
+        } else {
+            recovery.ifPresent(ProcessHandle::destroyForcibly);
+            NfsGrace.discardHolders(Path.of(resource.state()), call);
+        }
+    }
+
     private void stop(NfsServer resource, Call call) throws HostException {
         Server server = server(resource);
         boolean begun = Files.exists(server.folder()) || serves(resource, call);
+        finishRecords(resource, server, call);
         servers.stop(server, GRACE, call); // First, or a start script could still start nfsd.
         if (begun && Files.exists(GroupServers.namespace(resource.group()))) {
             // Unpacking the script recreates the server's directory, which stays until nfsd has stopped.

@@ -127,6 +127,20 @@ public final class NfsConf {
                         .noneMatch(addedOrRemoved::contains);
     }
 
+    /**
+     * The first configuration without the exports whose mount paths differ in the second. Loading it in between moves them
+     * without disturbing the other exports. If there are no others, it is returned unchanged.
+     */
+    static String withoutMovedExports(String from, String to) {
+        Map<String, String> after = pseudoPaths(to);
+        String rest = Stream.of(from.split("(?m)^(?=EXPORT \\{)"))
+                .filter(block -> pseudoPaths(block).entrySet().stream()
+                        .allMatch(export -> after.getOrDefault(export.getKey(), export.getValue())
+                                .equals(export.getValue())))
+                .collect(Collectors.joining());
+        return PSEUDO.matcher(rest).find() ? rest : from;
+    }
+
     private static Map<String, String> pseudoPaths(String config) {
         return PSEUDO.matcher(config)
                 .results()

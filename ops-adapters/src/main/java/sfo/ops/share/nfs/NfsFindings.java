@@ -11,8 +11,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
@@ -57,6 +59,27 @@ public final class NfsFindings {
         if (!kernel && !exports.isEmpty() && !mounts.isEmpty() && !ganeshaReadsAcls()) {
             ignoredAcl(appliance, exports, mounts, call).ifPresent(found::add);
         }
+        return found;
+    }
+
+    /** The group's setting is on by default, so unlike the export option it does not block a failover. */
+    public static List<Reason> ofDefaultLocks(String appliance, GroupDefinition group) {
+        boolean wanted = group.serverSettings().nfs3Locks()
+                && group.shares().stream().anyMatch(share -> share.protocol() == Share.Protocol.NFS);
+        return !wanted
+                ? List.of()
+                : StatusMonitor.lacks().stream()
+                        .map(lack -> ReasonCode.NFS_LOCKS_REFUSED.warns(
+                                appliance + " lacks " + lack.what()
+                                        + ". While it serves the group, NFSv3 locks are refused and existing ones are lost",
+                                "on " + appliance + ", run: " + lack.mend()))
+                        .toList();
+    }
+
+    /** What the clients of the running server cannot do at present. */
+    public static List<Reason> ofServer(GroupServers servers, String group) throws HostException {
+        List<Reason> found = new ArrayList<>(new NfsGrace(servers, group).current());
+        StatusMonitor.failure(servers.server(group, "nfs")).ifPresent(found::add);
         return found;
     }
 

@@ -11,11 +11,7 @@ final class NfsGlobals {
     /** The lease of a server that version 0.1.0 planned, in seconds. */
     private static final int FORMER_LEASE = 8;
 
-    /**
-     * The grace period when no NFSv4 client is expected, in seconds. NFSv3 clients are notified, so they need no lease to
-     * notice a restart. They never report that they have reclaimed everything, so NFSv3 locks keep it from ending early.
-     */
-    static final int SHORTEST_GRACE = 10;
+    private static final int FORMER_GRACE = 10;
 
     private static final String LEASE = "# NFSv4 lease: ";
     private static final Pattern RENDERED_LEASE = Pattern.compile("^" + LEASE + "(\\d+)$", Pattern.MULTILINE);
@@ -28,11 +24,14 @@ final class NfsGlobals {
     /** What {@code nfs-server.sh} puts in front of the line that enables UDP, for NFS-Ganesha 5 and later. */
     private static final String START_OPTIONS = "    Allow_Set_Io_Flusher_Fail = true; Enable_UDP = false; #";
 
+    /** What it puts in front of the line that turns locks off, so that they are refused. */
+    private static final String REFUSE_LOCKS = "    Enable_NLM = true; NLM_Port = 32803; #";
+
     private NfsGlobals() {}
 
     /** The file as it was rendered. Options that depend on the host are no reason to restart a server. */
     static String withoutStartOptions(String file) {
-        return file.replace(START_OPTIONS, "");
+        return file.replace(START_OPTIONS, "").replace(REFUSE_LOCKS, "");
     }
 
     static boolean enablesLocks(String config) {
@@ -53,7 +52,7 @@ final class NfsGlobals {
                         .append(settings.relaxed() ? "" : Preload.SYNCED));
         out.append("NFS_CORE_PARAM {\n    Protocols = 3, 4;\n    NFS_Port = 2049;\n    MNT_Port = 20048;\n");
         out.append("    mount_path_pseudo = true;\n    fsid_device = false;\n");
-        boolean locks = NfsLocks.enabled(server.shares());
+        boolean locks = NfsLocks.enabled(server);
         if (locks) {
             // Some clients lock over UDP. The exports still accept only TCP.
             out.append(LOCKS + "    NLM_Port = 32803;\n    Enable_RQUOTA = false;\n    Enable_UDP = true;\n}\n");
@@ -63,7 +62,7 @@ final class NfsGlobals {
         out.append(
                 locks || server.settings().isPresent()
                         ? "%include \"" + V4_FILE + "\"\n"
-                        : v4(server, false, FORMER_LEASE, SHORTEST_GRACE));
+                        : v4(server, FORMER_LEASE, FORMER_GRACE));
         if (server.settings().isPresent()) {
             // Ganesha's directory cache misses changes by Samba and by local programs. A reload cannot turn it off.
             out.append("MDCACHE {\n    Dir_Chunk = 0;\n}\n");
@@ -72,9 +71,9 @@ final class NfsGlobals {
         return out.toString();
     }
 
-    static String v4(NfsServer server, boolean graceless, int lease, int grace) {
+    static String v4(NfsServer server, int lease, int grace) {
         StringBuilder out = new StringBuilder("NFSv4 {\n    Minor_Versions = 0, 1, 2;\n");
-        out.append("    Graceless = ").append(graceless).append(";\n");
+        out.append("    Graceless = false;\n");
         out.append("    Lease_Lifetime = ").append(lease).append(";\n");
         out.append("    Grace_Period = ").append(grace).append(";\n");
         out.append("    Only_Numeric_Owners = true;\n");

@@ -3,16 +3,24 @@ package sfo.ops.share.nfs;
 import java.util.List;
 import java.util.Locale;
 import sfo.ops.api.HostException;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
+import sfo.protocol.plan.Resource.NfsServer;
 
 /**
- * The export option that turns on NFSv3 locks (NLM). A server has one lock manager, so the option on any export applies to the
- * whole group. It is off by default because it lengthens the grace period; see {@link NfsGlobals#SHORTEST_GRACE}.
+ * Whether a group serves NFSv3 locks (NLM). Its settings turn them on, and so does an option on any of its exports, because a
+ * server has one lock manager.
  */
 public final class NfsLocks {
     public static final String OPTION = "Enable_NLM";
 
     private NfsLocks() {}
+
+    /** @throws HostException if a value is not a Boolean */
+    public static boolean enabled(NfsServer server) throws HostException {
+        return enabled(server.shares())
+                || server.settings().filter(ServerSettings::nfs3Locks).isPresent();
+    }
 
     /** @throws HostException if a value is not a Boolean */
     public static boolean enabled(List<Share> shares) throws HostException {

@@ -1,10 +1,12 @@
 package sfo.ops.share.nfs;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -103,7 +105,23 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     }
 
     private boolean lostMonitor(Server server, String config) throws HostException {
-        return NfsGlobals.enablesLocks(config) && !servers.programs(server).containsKey(StatusMonitor.PROGRAM);
+        return NfsGlobals.enablesLocks(config) && StatusMonitor.isLost(server, servers.programs(server));
+    }
+
+    /** Clients stay connected until a restart. Their last requests may need the helpers, so the server exits first. */
+    private void finishRequests(Server server, Call call) throws HostException {
+        if (Files.exists(server.file(LOADED)) && Preload.GANESHA_RECOVERY.isLoadedIn(servers, server)) {
+            Optional<ProcessHandle> ganesha = Optional.ofNullable(
+                            servers.programs(server).get("ganesha.nfsd"))
+                    .flatMap(ProcessHandle::of);
+            ganesha.ifPresent(ProcessHandle::destroy);
+            Call wait = call.atMost(Duration.ofSeconds(1));
+            while (servers.listens(server, PORT) && !wait.left().isZero()) {
+                RunFiles.pause();
+            }
+            // Otherwise the stop would log this exit as a crash.
+            RunFiles.delete(server.file("output.log"));
+        }
     }
 
     private void stop(Server server, Call call) throws HostException {
@@ -175,9 +193,11 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         List<Path> seen = visibleDirectories(resource);
         String loaded = RunFiles.read(server.file(LOADED));
         String there = readConfig(server);
+        String unmoved = NfsConf.withoutMovedExports(loaded, config);
         boolean inPlace = servers.listens(server, PORT)
                 && global(loaded).equals(global(config))
-                && NfsConf.isReloadable(loaded, config)
+                && NfsConf.isReloadable(loaded, unmoved)
+                && NfsConf.isReloadable(unmoved, config)
                 && !lostMonitor(server, config)
                 && showExports(server, call).ok()
                 && servers.hiddenFrom(server, seen).isEmpty();
@@ -186,14 +206,14 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             rest = start(resource, server, config, seen, call);
             ServerResolver.install(exec, servers, server, resource.shares(), rest);
         } else if (!loaded.equals(config) || !there.equals(config)) {
-            if (!there.equals(loaded)) {
+            if (!there.equals(loaded) || !unmoved.equals(loaded)) {
                 // After an interrupted change, the loaded configuration is unknown. A second interruption forces a
                 // restart.
                 RunFiles.delete(server.file(LOADED));
             }
             call.progress().accept("updating the NFS exports of " + server.group() + " without a restart");
             ServerResolver.install(exec, servers, server, resource.shares(), call);
-            rest = reload(server, config, call);
+            rest = reload(server, config, unmoved.equals(loaded) ? call : reload(server, unmoved, call));
         }
         awaitExports(server, exports, rest);
         RunFiles.write(server.file(LOADED), config);
@@ -249,30 +269,23 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     private Call start(NfsServer resource, Server server, String config, List<Path> seen, Call call)
             throws HostException {
         PortMapper.require();
+        finishRequests(server, call);
         stop(server, call);
         RunFiles.write(server.file(CONF), config);
         RunFiles.write(server.file("dbus.conf"), bus(server));
         String script = servers.script("nfs-server.sh", server).toString();
-        List<String> argv =
-                new ArrayList<>(List.of("/bin/sh", script, server.folder().toString()));
         Path state = Path.of(resource.state());
         int lease = NfsGlobals.lease(config);
-        int grace = Math.max(NfsLease.begin(state, lease), NfsGlobals.SHORTEST_GRACE);
-        boolean graceless = false;
-        if (NfsGlobals.enablesLocks(config)) {
-            argv.add(StatusMonitor.prepare(servers, server, state).toString());
-            if (!hasV4Clients(state)) {
-                grace = NfsGlobals.SHORTEST_GRACE;
-                graceless = !StatusMonitor.hasClientsToNotify(state);
-            }
-            argv.add(Integer.toString(grace));
-        }
-        RunFiles.write(server.file(NfsGlobals.V4_FILE), NfsGlobals.v4(resource, graceless, lease, grace));
+        int grace = NfsLease.begin(state, lease);
+        List<String> argv =
+                new ArrayList<>(NfsGrace.prepare(servers, server, state, grace, NfsGlobals.enablesLocks(config)));
+        argv.addAll(List.of("/bin/sh", script, server.folder().toString()));
+        RunFiles.write(server.file(NfsGlobals.V4_FILE), NfsGlobals.v4(resource, lease, grace));
         boolean synced = config.contains(Preload.SYNCED);
         Preload.prepare(
                 servers,
                 server,
-                synced ? List.of(Preload.END_GRACE, Preload.SYNC_CHANGES) : List.of(Preload.END_GRACE));
+                synced ? List.of(Preload.GANESHA_RECOVERY, Preload.SYNC_CHANGES) : List.of(Preload.GANESHA_RECOVERY));
         servers.start(server, PORT, argv, seen, call);
         if (!synced) {
             durable(state, call);
@@ -282,19 +295,6 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             Preload.requireSynced(servers, server, rest);
         }
         return rest;
-    }
-
-    /** Ganesha keeps one directory per client, below one per cluster node. */
-    private static boolean hasV4Clients(Path state) throws HostException {
-        for (String name : List.of("v4recov", "v4old")) {
-            for (Path entry : RunFiles.list(state.resolve(name))) {
-                if (!entry.getFileName().toString().matches("node\\d+")
-                        || !RunFiles.list(entry).isEmpty()) {
-                    return true;
-                }
-            }
-        }
-        return false;
     }
 
     private Exec.Output showExports(Server server, Call call) throws HostException {

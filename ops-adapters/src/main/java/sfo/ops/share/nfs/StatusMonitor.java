@@ -18,6 +18,8 @@ import sfo.ops.exec.Tools;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.RunFiles;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /**
  * The status monitor (rpc.statd) of a group's NFS server. It records which clients hold NFSv3 locks, so that the next server can
@@ -31,6 +33,7 @@ final class StatusMonitor {
 
     private static final String DIRECTORY = "statd";
     private static final String PREVIOUS = "previous";
+    private static final String FAILURE = "no-monitor";
 
     private StatusMonitor() {}
 
@@ -38,23 +41,34 @@ final class StatusMonitor {
         return Tools.lacks(Map.of(PROGRAM, "nfs-common", "sm-notify", "nfs-common", "rpcinfo", "rpcbind"));
     }
 
-    /** Prepares a start of the server, and returns the monitor's directory. */
-    static Path prepare(GroupServers servers, Server server, Path state) throws HostException {
-        List<Lack> lacks = lacks();
-        if (!lacks.isEmpty()) {
-            throw new HostException("NFSv3 locks (" + NfsLocks.OPTION + ") need "
-                    + lacks.get(0).what() + "; run: " + lacks.get(0).mend());
-        }
-        Path directory = state.resolve(DIRECTORY);
-        beginRecovery(directory);
-        servers.script("status-monitor.sh", server);
-        servers.script("status-callout.sh", server);
-        return directory;
+    /** Whether the monitor of a server with locks has exited. */
+    static boolean isLost(Server server, Map<String, Long> programs) {
+        return !programs.containsKey(PROGRAM) && !Files.exists(server.file(FAILURE));
     }
 
-    /** Call this after {@link #prepare}. */
-    static boolean hasClientsToNotify(Path state) throws HostException {
-        return !RunFiles.list(state.resolve(DIRECTORY).resolve(PREVIOUS)).isEmpty();
+    /** Prepares a start of the server, and returns the monitor's directory. Without one, the exports are served without locks. */
+    static Optional<Path> prepare(Server server, Path state) throws HostException {
+        Path directory = state.resolve(DIRECTORY);
+        try {
+            List<Lack> lacks = lacks();
+            if (!lacks.isEmpty()) {
+                throw new HostException("this appliance lacks " + lacks.get(0).what());
+            }
+            beginRecovery(directory);
+            return Optional.of(directory);
+        } catch (HostException e) {
+            RunFiles.write(server.file(FAILURE), String.valueOf(e.getMessage()));
+            return Optional.empty();
+        }
+    }
+
+    /** Present if {@link #prepare} returned no directory. */
+    static Optional<Reason> failure(Server server) throws HostException {
+        return Optional.of(RunFiles.read(server.file(FAILURE)))
+                .filter(cause -> !cause.isEmpty())
+                .map(cause -> ReasonCode.NFS_LOCKS_REFUSED.warns(
+                        "The NFS server started without NFSv3 locks: " + cause,
+                        "correct that, then restart the server with a move: sfo move " + server.group()));
     }
 
     /** Moves the recorded clients to {@code previous}, and raises the state number by which they recognize a restart. */

@@ -14,7 +14,10 @@ import sfo.ops.share.ServerHost;
 final class Nfs41Client implements AutoCloseable {
     static final int DENIED = 10010;
     static final int GRACE = 10013;
+    static final int SHARE_DENIED = 10015;
 
+    private static final int CLOSE = 4;
+    private static final int LOCKU = 14;
     private static final int GETATTR = 9;
     private static final int GETFH = 10;
     private static final int LOCK = 12;
@@ -33,6 +36,8 @@ final class Nfs41Client implements AutoCloseable {
     private int sequence;
     private byte[] handle = new byte[0];
     private int[] state = new int[0];
+    private int[] lockState = new int[0];
+    private int deny;
     private int status;
 
     Nfs41Client(ServerHost host, String name) throws IOException, HostException {
@@ -65,6 +70,16 @@ final class Nfs41Client implements AutoCloseable {
 
     /** Opens and locks an existing file. */
     int lock(String export, String file) throws IOException {
+        return open(export, file) == 0 ? lockOpenFile(false) : status;
+    }
+
+    /** Opens an existing file with a share reservation that denies writes. */
+    int reserve(String export, String file) throws IOException {
+        deny = 2;
+        return open(export, file);
+    }
+
+    int open(String export, String file) throws IOException {
         ByteBuffer found = call(
                 4,
                 out -> put(put(out, PUTROOTFH, LOOKUP).text(export), LOOKUP)
@@ -74,28 +89,49 @@ final class Nfs41Client implements AutoCloseable {
         take(found, 8);
         handle = Rpc.opaque(found);
         // CLAIM_FH
-        return openAndLock(false, 4);
+        return openHandle(4);
     }
 
     /** Reclaims the lock that the same client had from the previous server. */
     int reclaim(Nfs41Client earlier) throws IOException {
-        handle = earlier.handle;
-        // CLAIM_PREVIOUS, without a delegation
-        return openAndLock(true, 1, 0);
+        return reopen(earlier) == 0 ? lockOpenFile(true) : status;
     }
 
-    private int openAndLock(boolean reclaim, int... claim) throws IOException {
-        ByteBuffer opened = call(2, out -> {
-            put(put(out.number(PUTFH).opaque(handle), OPEN, 0, 0x403, 0), id).text("opener");
-            put(out.number(0), claim);
+    int reopen(Nfs41Client earlier) throws IOException {
+        handle = earlier.handle;
+        deny = earlier.deny;
+        // CLAIM_PREVIOUS, without a delegation
+        return openHandle(1, 0);
+    }
+
+    int unlockAndClose() throws IOException {
+        call(3, out -> {
+            put(put(put(out.number(PUTFH).opaque(handle), LOCKU, 2, 0), lockState), 0, 0, 0, 10);
+            put(put(out, CLOSE, 0), state);
+        });
+        return status;
+    }
+
+    private int openHandle(int... claim) throws IOException {
+        ByteBuffer opened = call(3, out -> {
+            put(put(out.number(PUTFH).opaque(handle), OPEN, 0, 0x403, deny), id).text("opener");
+            put(out.number(0), claim).number(GETFH);
         });
         if (status == 0) {
             take(opened, 4);
             state = take(opened, 4);
-            call(2, out -> {
-                put(out.number(PUTFH).opaque(handle), LOCK, 2, reclaim ? 1 : 0, 0, 0, 0, 10, 1, 0);
-                put(put(out, state).number(0), id).text("locker");
-            });
+        }
+        return status;
+    }
+
+    private int lockOpenFile(boolean reclaim) throws IOException {
+        ByteBuffer locked = call(2, out -> {
+            put(out.number(PUTFH).opaque(handle), LOCK, 2, reclaim ? 1 : 0, 0, 0, 0, 10, 1, 0);
+            put(put(out, state).number(0), id).text("locker");
+        });
+        if (status == 0) {
+            take(locked, 4);
+            lockState = take(locked, 4);
         }
         return status;
     }

@@ -9,7 +9,6 @@ import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,7 +18,6 @@ import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.network.Namespace;
 import sfo.ops.server.GroupServers;
-import sfo.ops.server.RunFiles;
 import sfo.ops.share.ServerHost;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
@@ -79,7 +77,7 @@ class NfsLocksOnHostTest extends Sandbox {
 
         try (DatagramSocket portmapper = host.client.call(() -> new DatagramSocket(111), call())) {
             portmapper.setSoTimeout(20_000);
-            assertThat(startsInGrace("b", server)).isTrue();
+            adapter("b").apply(server, call());
             host.open();
 
             DatagramPacket lookup = new DatagramPacket(new byte[512], 512);
@@ -145,8 +143,7 @@ class NfsLocksOnHostTest extends Sandbox {
         adapter("a").revert(server, Facts.NOTHING, call());
         adapter("b").revert(server, Facts.NOTHING, call());
         adapter(appliance).apply(server, call());
-        Path log = host.servers(appliance).server(host.group, "nfs").file("ganesha.log");
-        return RunFiles.read(log).contains("Now IN GRACE");
+        return !new NfsGrace(host.servers(appliance), host.group).current().isEmpty();
     }
 
     @Test

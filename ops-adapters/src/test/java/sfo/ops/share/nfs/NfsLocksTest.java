@@ -28,7 +28,7 @@ class NfsLocksTest {
     }
 
     @Test
-    void locksAreOffByDefault() throws Exception {
+    void locksAreOffWithoutTheSettingOrTheOption() throws Exception {
         assertThat(NfsConf.render(server(Map.of(NfsLocks.OPTION, "false"))))
                 .isEqualTo(NfsConf.render(server(Map.of())))
                 .contains("Enable_NLM = false");

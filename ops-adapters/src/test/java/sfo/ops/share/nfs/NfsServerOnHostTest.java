@@ -138,7 +138,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
             assertThat(host.client("nfs-cat", url("one/hello", 3)).out()).isEqualTo("hello from one");
         }
         Awaitility.await()
-                .atMost(Duration.ofSeconds(NfsGlobals.SHORTEST_GRACE + 10L))
+                .atMost(Duration.ofSeconds(20))
                 .until(() -> host.client("nfs-cat", url("one/hello", 4)).ok());
     }
 

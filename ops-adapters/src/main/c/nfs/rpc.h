@@ -1,0 +1,45 @@
+/* Reads the few fields of NFSv4 (RFC 7530, RFC 8881) and NLM messages that matter for recovery. Input is untrusted. */
+#ifndef SFO_RPC_H
+#define SFO_RPC_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum action {
+    /* Also a request that could not be read. */
+    OTHER,
+    CONFIRM_CLIENT,
+    OPEN_FILE,
+    LOCK_FILE,
+    TEST_LOCK,
+    UNLOCK_FILE,
+    COMPLETE_RECLAIM,
+};
+
+struct request {
+    enum action action;
+    bool v3;
+    /* The NFSv4 client ID, or zero. */
+    uint64_t client;
+    /* Whether it asks for a share reservation. */
+    bool denies;
+    /* The offset of the field that makes it a reclaim, or zero. */
+    size_t reclaim;
+    /* The offset of the type of a blocking NFSv4 lock, or zero. */
+    size_t blocking;
+};
+
+/* Returns false if the message is not an RPC call. */
+bool read_request(const uint8_t *message, size_t size, struct request *request);
+
+/* Turns a reclaim into the ordinary request for the same open or lock. An open must be of NFSv4.1 or later. */
+void make_ordinary(uint8_t *message, size_t size, const struct request *request);
+
+/* The client then polls for the lock. */
+void make_nonblocking(uint8_t *message, const struct request *request);
+
+/* The client of the session in a reply, or zero. */
+uint64_t client_of_reply(const uint8_t *message, size_t size);
+
+#endif

@@ -1,0 +1,130 @@
+package sfo.ops.share.nfs;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.server.GroupServers;
+import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.RunFiles;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+
+/** The grace period of a group's NFS server. The code in {@code src/main/c/nfs} runs it, without the agent (ADR 0014). */
+public final class NfsGrace {
+    private static final String WAITS = "waits";
+    private static final Pattern WAIT =
+            Pattern.compile("^(now|next) (OPENS|LOCKS|FILES) (\\d{1,4}) (\\S+) (.*)$", Pattern.MULTILINE);
+
+    /** What other clients cannot do during a wait. */
+    private enum Scope {
+        OPENS("open or lock files"),
+        LOCKS("lock files"),
+        FILES("lock the same files");
+
+        private final String delayed;
+
+        Scope(String delayed) {
+            this.delayed = delayed;
+        }
+    }
+
+    /** @param address "?" if it is unknown */
+    private record Wait(Scope scope, int seconds, String address, String name) {
+        String client() {
+            return address.equals("?") ? name : address + " (" + name + ")";
+        }
+
+        Reason warning(ReasonCode code, String text, String remedy) {
+            return code.warns(text + " Until then, other clients cannot " + scope.delayed + ".", remedy)
+                    .about("nfs-client:" + (address.equals("?") ? name : address))
+                    .lasting(seconds);
+        }
+    }
+
+    private final GroupServers servers;
+    private final Server server;
+
+    public NfsGrace(GroupServers servers, String group) {
+        this.servers = servers;
+        this.server = servers.server(group, "nfs");
+    }
+
+    /** Prepares a start of either server, and returns the arguments to put before its command. */
+    static List<String> prepare(GroupServers servers, Server server, Path state, int seconds, boolean v3Locks)
+            throws HostException {
+        servers.script("status-monitor.sh", server);
+        servers.script("status-callout.sh", server);
+        List<String> argv = new ArrayList<>(
+                List.of("env", "SFO_NFS_STATE=" + state, "SFO_NFS_RUN=" + server.folder(), "SFO_NFS_GRACE=" + seconds));
+        if (v3Locks) {
+            StatusMonitor.prepare(server, state).ifPresent(directory -> argv.add("SFO_NFS_MONITOR=" + directory));
+        }
+        return argv;
+    }
+
+    /** Makes the next server wait for every client. */
+    static void discardHolders(Path state, Call call) {
+        try {
+            RunFiles.delete(state.resolve("nfs-holders"));
+        } catch (HostException e) {
+            // A server must stop even if its volume has failed.
+            call.progress().accept(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The clients for which the server is waiting. */
+    public List<Reason> current() throws HostException {
+        return waits("now").stream()
+                .map(wait -> wait.warning(
+                        ReasonCode.NFS_GRACE,
+                        "The NFS server waits up to " + wait.seconds + " s more for client " + wait.client()
+                                + " to reclaim its state.",
+                        "wait, or if these clients are switched off, run: sfo share end-grace " + server.group()))
+                .toList();
+    }
+
+    /** The clients for which the next server would wait. */
+    public List<Reason> expected() throws HostException {
+        return waits("next").stream()
+                .map(wait -> wait.warning(
+                        ReasonCode.NFS_GRACE_EXPECTED,
+                        "The next NFS server will wait up to " + wait.seconds + " s for client " + wait.client()
+                                + " to reclaim its state.",
+                        "a busy client reclaims at once; on an idle one, access the mount afterwards"))
+                .toList();
+    }
+
+    /** Stops waiting, and returns a message for the operator. */
+    public String end(Call call) throws HostException {
+        String subject = "the NFS server of " + server.group();
+        if (!Files.exists(server.file(WAITS)) && !servers.processes(server).isEmpty()) {
+            throw new HostException(
+                    subject
+                            + " does not report its grace period, as when an earlier release started it; the period ends by itself");
+        }
+        List<Wait> waits = waits("now");
+        if (waits.isEmpty()) {
+            return subject + " is not waiting for any client";
+        }
+        RunFiles.write(server.file("end-grace"), "");
+        servers.await(server, () -> "end its grace period", () -> waits("now").isEmpty(), call);
+        return subject + " no longer waits for "
+                + waits.stream().map(Wait::client).collect(Collectors.joining(", "));
+    }
+
+    private List<Wait> waits(String when) throws HostException {
+        return WAIT.matcher(RunFiles.read(server.file(WAITS)))
+                .results()
+                .filter(line -> line.group(1).equals(when))
+                .map(line -> new Wait(
+                        Scope.valueOf(line.group(2)), Integer.parseInt(line.group(3)), line.group(4), line.group(5)))
+                .sorted(Comparator.comparing(Wait::scope).thenComparing(Wait::client))
+                .toList();
+    }
+}

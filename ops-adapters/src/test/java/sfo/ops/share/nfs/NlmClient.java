@@ -1,0 +1,64 @@
+package sfo.ops.share.nfs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import sfo.ops.Sandbox;
+import sfo.ops.api.HostException;
+import sfo.ops.share.ServerHost;
+
+/** An NFSv3 client that locks files in the export {@code n}, and answers no notification. Results are NLM status codes. */
+record NlmClient(ServerHost host) {
+    static final int NO_LOCKS = 2;
+    static final int GRACE = 4;
+
+    private static final int PROGRAM = 100021;
+
+    int lock(String file) throws HostException {
+        return host.client.call(() -> request(file, 0), Sandbox.call());
+    }
+
+    int reclaim(String file) throws HostException {
+        return host.client.call(() -> request(file, 1), Sandbox.call());
+    }
+
+    private static int request(String file, int reclaim) throws IOException {
+        byte[] export = handle(call(20048, 100005, 3, 1, new Rpc.Xdr().text("/n")));
+        byte[] handle =
+                handle(call(2049, 100003, 3, 3, new Rpc.Xdr().opaque(export).text(file)));
+        int port = call(
+                        111,
+                        100000,
+                        2,
+                        3,
+                        new Rpc.Xdr().number(PROGRAM).number(4).number(6).number(0))
+                .getInt();
+        assertThat(port).as("the lock manager's port").isPositive();
+        // An exclusive lock on the whole file, which does not block
+        Rpc.Xdr lock = new Rpc.Xdr()
+                .text("1")
+                .number(0)
+                .number(1)
+                .text("client")
+                .opaque(handle)
+                .text("1@client");
+        lock.number(1).number(0).number(0).number(0).number(0).number(reclaim).number(3);
+        ByteBuffer reply = call(port, PROGRAM, 4, 2, lock);
+        Rpc.opaque(reply);
+        return reply.getInt();
+    }
+
+    private static byte[] handle(ByteBuffer reply) throws IOException {
+        assertThat(reply.getInt()).isZero();
+        return Rpc.opaque(reply);
+    }
+
+    private static ByteBuffer call(int port, int program, int version, int procedure, Rpc.Xdr arguments)
+            throws IOException {
+        try (Rpc rpc = new Rpc(InetAddress.getByName(ServerHost.ADDRESS), port, 20_000)) {
+            return rpc.call(program, version, procedure, arguments);
+        }
+    }
+}
