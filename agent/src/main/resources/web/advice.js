@@ -111,6 +111,12 @@ function onActive(group, { self, isDown }) {
     return advice('warning', `Group ${name} could not be verified`, `Appliance ${self} is active, but a probe failed.`, check);
   }
   const serves = `Appliance ${self} is serving ${name}`;
+  const awaited = group.reasons.filter(reason => reason.code === 'NFS-GRACE');
+  if (awaited.length > 0) {
+    return advice('warning', `${serves}, but some NFS requests wait`,
+      awaited.length === 1 ? awaited[0].text : `The NFS server waits for ${awaited.length} clients; see the reasons below.`,
+      next('If the awaited clients are switched off', self, `sfo share end-grace ${name}`));
+  }
   const silent = group.definition.members.filter(isDown);
   if (silent.length > 0) {
     const alone = silent.length === group.definition.members.length - 1;

@@ -30,6 +30,7 @@ final class ForwardingRoute {
             "share create",
             "share set",
             "share reopen",
+            "share end-grace",
             "share destroy",
             "user add",
             "user passwd",

@@ -30,4 +30,7 @@ public interface ShareOperations {
 
     /** Restarts the servers that still have a replaced directory open. */
     CompletionStage<Answer> reopenShares(String group, Requests.Operator by);
+
+    /** Makes the group's NFS server stop waiting for clients to reclaim their state. */
+    CompletionStage<Answer> endNfsGrace(String group, Requests.Operator by);
 }

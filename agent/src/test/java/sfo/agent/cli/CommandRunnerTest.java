@@ -811,6 +811,7 @@ class CommandRunnerTest {
             Map.entry("target grow", "g1 vm --lun 1 --size +1G"),
             Map.entry("target resolve", "g1 vm --lun 1 --use restored"),
             Map.entry("share reopen", "g1"),
+            Map.entry("share end-grace", "g1"),
             Map.entry("auto adopt", "g1 nightly"),
             Map.entry("cdp convert", "tank"),
             Map.entry("cdp destroy", "tank"),
@@ -858,6 +859,7 @@ class CommandRunnerTest {
             "target grow",
             "target resolve",
             "share reopen",
+            "share end-grace",
             "auto adopt",
             "cdp destroy");
 

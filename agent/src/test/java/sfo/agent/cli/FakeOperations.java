@@ -82,7 +82,7 @@ public final class FakeOperations
                 DrillOperations,
                 BackupOperations {
     public static final Instant NOW = Instant.parse("2026-11-22T12:00:00Z");
-    public static final GroupDefinition G1 = group("g1");
+    public static final GroupDefinition G1 = GroupSetting.forNewGroup(group("g1"), List.of());
 
     /** The received requests and their operators. */
     public final List<Object> asked = new CopyOnWriteArrayList<>();
@@ -704,6 +704,11 @@ public final class FakeOperations
     @Override
     public CompletionStage<Answer> adoptDestination(String g, String n, boolean acceptLoss, Requests.Operator by) {
         return act("adopt destination " + g + "/" + n + " " + acceptLoss, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> endNfsGrace(String g, Requests.Operator by) {
+        return act("end NFS grace " + g, by);
     }
 
     @Override

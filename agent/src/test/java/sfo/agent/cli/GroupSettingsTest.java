@@ -67,7 +67,8 @@ class GroupSettingsTest {
         assertThat(Render.summary(changed, 100)).containsPattern(setting.key + " +" + value);
         assertThat(applyExport(changed, PLAIN)).containsExactly(Map.of(setting, value));
         assertThat(applyExport(changed, changed)).isEmpty();
-        assertThat(applyExport(PLAIN, changed)).containsExactly(Map.of(setting, setting.defaultValue));
+        assertThat(applyExport(PLAIN, changed))
+                .isEqualTo(setting.isKeptIfOmitted() ? List.of() : List.of(Map.of(setting, setting.defaultValue)));
         assertThat(GroupSetting.apply(changed, Map.of(setting, setting.defaultValue), NOW))
                 .isEqualTo(PLAIN.above(changed.version()));
     }

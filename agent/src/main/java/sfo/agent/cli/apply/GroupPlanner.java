@@ -11,6 +11,7 @@ import sfo.agent.cli.apply.ApplyPlan.Action;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.group.GroupDraft;
 import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.definition.GroupSetting;
 import sfo.agent.rules.definition.InterfaceRules;
 import sfo.config.load.Section;
 import sfo.protocol.control.Requests;
@@ -107,6 +108,7 @@ record GroupPlanner(ApplyPlan plan, Section file) {
         }
         plan.differs(Action.CREATE, "group " + group.name(), "on " + String.join(", ", group.members()));
         plan.run(command);
+        plan.draft = GroupSetting.forNewGroup(plan.draft, List.of());
     }
 
     private static Arguments withNetwork(Arguments command, String prefix, FailoverInterface slot) {

@@ -74,7 +74,7 @@ record SettingsPlanner(ApplyPlan plan, Section file) {
         String key = setting.key;
         String current = setting.valueIn(plan.draft);
         Optional<String> given = read(setting);
-        String wanted = given.orElse(setting.defaultValue);
+        String wanted = given.orElse(setting.isKeptIfOmitted() ? current : setting.defaultValue);
         if (wanted.equals(current) || (given.isEmpty() && !plan.removes(key + " " + current))) {
             return;
         }

@@ -247,6 +247,9 @@ public record StatusPage(
         if (group.reasons().stream().anyMatch(OUTAGES)) {
             return "some or all resources are unavailable (see below)";
         }
+        if (ReasonCode.NFS_GRACE.isIn(group.reasons())) {
+            return "yes, but some NFS requests wait (see below)";
+        }
         return ReasonCode.CHECK_INCOMPLETE.isIn(group.reasons()) ? "could not be verified (see below)" : "yes";
     }
 

@@ -34,6 +34,7 @@ import sfo.protocol.model.Share;
             ShareCommands.ListVerb.class,
             ShareCommands.SetVerb.class,
             ReopenShares.class,
+            EndGrace.class,
             ShareCommands.Destroy.class
         })
 final class ShareCommands extends CommandGroup {

@@ -6,8 +6,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.DrillSchedule;
+import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.ServerSettings;
 
@@ -50,7 +52,15 @@ public enum GroupSetting {
             "Set the NFSv4 lease to 10 to 180 seconds. With a shorter lease, idle clients notice a failover sooner. A change restarts the NFS server.",
             group -> String.valueOf(group.serverSettings().nfsLease()),
             (group, value, now) ->
-                    group.withServerSettings(group.serverSettings().withNfsLease(Integer.parseInt(value))));
+                    group.withServerSettings(group.serverSettings().withNfsLease(Integer.parseInt(value)))),
+    NFS3_LOCKS(
+            "nfs3-locks",
+            SettingType.Choice.ON_OFF,
+            "on",
+            "Serve or refuse the locks of NFSv3 clients. This is off in groups that an earlier release created. A change restarts the NFS server.",
+            group -> group.serverSettings().nfs3Locks() ? "on" : "off",
+            (group, value, now) ->
+                    group.withServerSettings(group.serverSettings().withNfs3Locks(value.equals("on"))));
 
     private interface Setter {
         GroupDefinition set(GroupDefinition group, String value, ZonedDateTime now);
@@ -85,6 +95,14 @@ public enum GroupSetting {
                 .toList();
     }
 
+    /** Gives a new group the defaults that groups of earlier releases lack, unless a voter runs such a release. */
+    public static GroupDefinition forNewGroup(GroupDefinition group, List<SurveyView> voters) {
+        return voters.stream().allMatch(voter -> voter.supports(Feature.NFS3_LOCKS))
+                ? group.withServerSettings(group.serverSettings().withNfs3Locks(true))
+                        .above(group.version() - 1)
+                : group;
+    }
+
     /** The next version of the definition. The values must come from {@link SettingType#parse}. */
     public static GroupDefinition apply(GroupDefinition group, Map<GroupSetting, String> values, ZonedDateTime now) {
         GroupDefinition changed = group;
@@ -105,5 +123,10 @@ public enum GroupSetting {
     /** Whether a change depends on the group's volumes or voters. Such a setting is changed alone, and after them. */
     public boolean hasPreconditions() {
         return this == AUTO_FAILOVER || this == DRILL;
+    }
+
+    /** Whether older groups have another default, which a group file that omits the setting must not change. */
+    public boolean isKeptIfOmitted() {
+        return this == NFS3_LOCKS;
     }
 }

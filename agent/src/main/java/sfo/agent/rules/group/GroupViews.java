@@ -99,7 +99,14 @@ public final class GroupViews {
                 ? k.saga().filter(s -> s.opened().isPresent()).map(SagaViews::view)
                 : Optional.empty();
 
-        GroupState state = state(k, definition, self, reasons);
+        // A grace period is a normal part of a start.
+        GroupState state = state(
+                k,
+                definition,
+                self,
+                reasons.stream()
+                        .filter(reason -> !ReasonCode.NFS_GRACE.isOf(reason))
+                        .toList());
         boolean handedOver = k.state().claim().isCeded()
                 || k.saga()
                         .flatMap(SagaState::opened)

@@ -40,9 +40,9 @@ public final class ClientRules {
         return share.protocol() == Share.Protocol.NFS && share.volume().equals(volume.name()) && !share.readOnly();
     }
 
-    /** Open files are normal, so only a planned interruption mentions them. */
+    /** Open files and locks are normal, so only a planned interruption mentions them. */
     public static boolean isOnlyForHandover(Reason finding) {
-        return finding.code().equals(ReasonCode.SMB_FILES_OPEN.code());
+        return ReasonCode.SMB_FILES_OPEN.isOf(finding) || ReasonCode.NFS_GRACE_EXPECTED.isOf(finding);
     }
 
     /** Whether an operator at a terminal must confirm a handover with this finding. */

@@ -24,6 +24,7 @@ import sfo.protocol.model.Lun;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.ShareOptions;
 import sfo.protocol.model.SmbModules;
@@ -143,7 +144,12 @@ public final class Prerequisites {
         }
         group.drills().ifPresent(schedule -> used.put(Feature.DRILLS, "scheduled drills"));
         group.units().forEach(unit -> used.put(Feature.UNITS, "the systemd units of a group"));
-        group.servers().ifPresent(settings -> used.put(Feature.SERVER_SETTINGS, "--durability and --nfs-lease"));
+        if (!group.serverSettings().withNfs3Locks(false).equals(ServerSettings.DEFAULT)) {
+            used.put(Feature.SERVER_SETTINGS, "--durability and --nfs-lease");
+        }
+        if (group.serverSettings().nfs3Locks()) {
+            used.put(Feature.NFS3_LOCKS, "the group setting --nfs3-locks on");
+        }
         return used.entrySet().stream()
                 .filter(feature -> !survey.supports(feature.getKey()))
                 .map(Map.Entry::getValue)

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.definition.GroupSetting;
 import sfo.protocol.control.Views.PluginView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.Feature;
@@ -143,5 +144,18 @@ class PrerequisitesTest {
         assertThat(Prerequisites.toChange(Sample.group(), after, List.of(current, older)))
                 .extracting(Reason::code)
                 .containsExactly("UPGRADE-NEEDED");
+    }
+
+    @Test
+    void aNewGroupGetsNfs3LocksOnlyIfEveryVoterKnowsThem() {
+        SurveyView older = new SurveyView(
+                "b", List.of(), List.of(), false, List.of("a"), List.of(), List.of(Feature.SERVER_SETTINGS.name()));
+        GroupDefinition withLocks = GroupSetting.forNewGroup(SMB_ON_EXT4, List.of(survey()));
+
+        assertThat(withLocks.serverSettings().nfs3Locks()).isTrue();
+        assertThat(withLocks.version()).isEqualTo(SMB_ON_EXT4.version());
+        assertThat(Prerequisites.toVote(withLocks, older)).isPresent();
+        assertThat(GroupSetting.forNewGroup(SMB_ON_EXT4, List.of(survey(), older)))
+                .isEqualTo(SMB_ON_EXT4);
     }
 }

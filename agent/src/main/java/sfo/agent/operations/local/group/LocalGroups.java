@@ -64,7 +64,11 @@ public final class LocalGroups implements GroupOperations {
         return access.survey(List.copyOf(group.voters())).thenCompose(surveys -> {
             List<String> flaws = DefinitionRules.flaws(group, surveys);
             return flaws.isEmpty()
-                    ? access.wish(group.name(), true, new OperatorRequest.Create(group, by), progress)
+                    ? access.wish(
+                            group.name(),
+                            true,
+                            new OperatorRequest.Create(GroupSetting.forNewGroup(group, surveys), by),
+                            progress)
                     : CompletableFuture.completedFuture(Answer.refused(
                             "group " + group.name() + " was not created: " + String.join("; ", flaws), List.of()));
         });

@@ -185,4 +185,14 @@ public final class LocalShares implements ShareOperations {
                 by,
                 definition -> part.host().restores().reopenShares(group, Call.within(Duration.ofMinutes(2))));
     }
+
+    @Override
+    public CompletionStage<Answer> endNfsGrace(String group, Operator by) {
+        return HostAction.run(
+                part,
+                access,
+                group,
+                by,
+                definition -> part.host().endNfsGrace(group, Call.within(Duration.ofSeconds(30))));
+    }
 }
