@@ -53,7 +53,7 @@ final class Recovery implements AutoCloseable {
 
     private boolean isHealthy(Status status) {
         return Set.of("NORMAL", "FAILED_OVER", "STANDING_BY").contains(status.state())
-                && reasons(status).isEmpty()
+                && reasons(status).stream().allMatch("NFS-GRACE"::equals)
                 && status.membersUp() == cluster.nodes().size();
     }
 

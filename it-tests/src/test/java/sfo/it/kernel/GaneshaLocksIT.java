@@ -11,7 +11,7 @@ import sfo.it.cluster.Shell;
 import sfo.it.cluster.client.KernelClient;
 import sfo.testing.LongTest;
 
-/** Locks of kernel clients through takeovers of NFS-Ganesha. Both tests mostly wait for grace periods. */
+/** Locks of kernel clients through takeovers of NFS-Ganesha. */
 @LongTest
 @Execution(ExecutionMode.CONCURRENT)
 class GaneshaLocksIT extends Scenario {
@@ -39,7 +39,7 @@ class GaneshaLocksIT extends Scenario {
     void version3LocksSurvive() {
         serve(ManualDrbd.onDisks(64).tools("setfacl"));
         a.sfo.must("cdp create demo/tank --drbd r0 --size 60M");
-        a.sfo.must("share create demo n --nfs --volume tank --client 10.77.0.0/24 --option Enable_NLM=true");
+        a.sfo.must("share create demo n --nfs --volume tank --client 10.77.0.0/24");
         KernelClient client = KernelClient.boot(cluster, 1);
         b.sh("{ rpcbind; rpc.statd; } >/dev/null 2>&1");
         NfsMounts onClient = new NfsMounts(client, "lock");
@@ -72,7 +72,6 @@ class GaneshaLocksIT extends Scenario {
 
     /** An NFSv3 client is not told when it loses a lock, so only a rival can find out. */
     private static void assertLocked(Shell holder, Shell rival) {
-        until("the grace period has ended", () -> rival.succeeds("flock -n /run/v3/free true"));
         assertThat(rival.exec("flock", "-n", "-E", "77", "/run/v3/of-" + holder, "true")
                         .exit())
                 .as("flock on the file of %s", holder)

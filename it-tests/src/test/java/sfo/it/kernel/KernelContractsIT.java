@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.machine.UserModeLinux;
 import sfo.ops.exec.Exec;
@@ -27,15 +28,22 @@ class KernelContractsIT extends Scenario {
     void allRunAndPass() {
         create(ManualDrbd.onDisks(64).tools("exportfs"));
         a.cutPower();
+        assertPass(b, TESTS);
+    }
+
+    /** @param tests class names below {@code sfo.ops} */
+    static void assertPass(Node machine, List<String> tests) {
         List<String> argv = Machines.java(
                 UserModeLinux.TARGET + "/lib/*:" + UserModeLinux.TARGET + "/../../ops-adapters/target/test-classes");
         // The tests export their temporary directories, which must therefore be on a disk.
         argv.addAll(List.of(
-                "-Dsfo.testbed=true", "-Djava.io.tmpdir=" + b.data(), "org.junit.platform.console.ConsoleLauncher"));
+                "-Dsfo.testbed=true",
+                "-Djava.io.tmpdir=" + machine.data(),
+                "org.junit.platform.console.ConsoleLauncher"));
         argv.addAll(List.of("execute", "--disable-banner", "--disable-ansi-colors", "--fail-if-no-tests"));
-        TESTS.forEach(test -> argv.add("--select-class=sfo.ops." + test));
+        tests.forEach(test -> argv.add("--select-class=sfo.ops." + test));
 
-        Exec.Output report = b.exec(Duration.ofMinutes(23), argv, "");
+        Exec.Output report = machine.exec(Duration.ofMinutes(23), argv, "");
 
         assertThat(report.exit()).as("%s", report).isZero();
         assertThat(report.out()).contains(" 0 containers skipped", " 0 tests skipped", " 0 tests aborted");
