@@ -59,9 +59,7 @@ class AutoFailoverOnMachinesIT extends Scenario {
 
         a.disk().failReadsAndWrites();
         awaitTakeover(writer);
-        if (engine == Engine.BUILTIN) {
-            errorFreeSince = System.nanoTime(); // It passes the disk's errors on until the handover.
-        }
+        assertThat(writer.errors(errorFreeSince)).isEmpty();
         a.sfo.await(
                 "the group is released",
                 status -> !status.serves() && !status.group().hasNonNull("operation"));

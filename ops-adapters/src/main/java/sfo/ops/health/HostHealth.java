@@ -108,7 +108,9 @@ public final class HostHealth implements HealthProbes {
         boolean held = false;
         for (VolumeWatch volume : watched.volumes.values()) {
             volume.probe().hangs(); // Samples the progress before the wait.
-            volume.probe().await(now ? WriteProbe.HANG.plus(PROMPT) : PROMPT);
+            if (!volume.below.holdsError()) {
+                volume.probe().await(now ? WriteProbe.HANG.plus(PROMPT) : PROMPT);
+            }
             found.addAll(volume.faults(call));
             slow |= volume.probe().isSlow();
             held |= volume.below.waitsForReplica();

@@ -188,6 +188,7 @@ final class VolumeWatch {
         if (fault.isPresent()) {
             cutOff(fault.get(), call);
         }
+        below.passErrors();
     }
 
     private synchronized void cutOff(Fault fault, Call call) throws HostException {

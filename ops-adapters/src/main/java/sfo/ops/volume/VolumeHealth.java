@@ -30,6 +30,14 @@ public interface VolumeHealth {
         return false;
     }
 
+    /** Whether requests are waiting on purpose, because the disk has failed one and a handover may follow. */
+    default boolean holdsError() {
+        return false;
+    }
+
+    /** Holds no more errors until the group is served again. Call once no client can see them. */
+    default void passErrors() throws HostException {}
+
     /** The name of the volume's disk in messages. */
     default Optional<Path> disk() {
         return Optional.empty();

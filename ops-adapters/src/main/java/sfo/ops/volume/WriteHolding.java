@@ -8,7 +8,8 @@ import sfo.protocol.model.Volume;
 public interface WriteHolding {
     /**
      * Sets whether the primary acknowledges no write for ten seconds after it loses its replica, instead of continuing standalone
-     * at once. An automatic failover relies on that. The setting outlasts the agent.
+     * at once. An automatic failover relies on that. The primary then also holds the errors of its disk back for a
+     * handover (ADR 0012). The setting outlasts the agent.
      */
     default void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {}
 

@@ -11,6 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.state.MarkerFile;
@@ -124,7 +125,7 @@ public final class ChangeDetector {
     }
 
     private String takeStamp(Path backing, Call call) throws HostException {
-        String line = exec.need(call.atMost(STAMPING), GuardProgram.path(), "stamp", backing.toString())
+        String line = exec.need(call.atMost(STAMPING), Bundled.BACKING_GUARD.path(), "stamp", backing.toString())
                 .strip();
         if (Stamp.parse(line).isEmpty()) {
             throw new HostException("backing-guard printed \"" + line + "\"; expected the stamp of " + backing);

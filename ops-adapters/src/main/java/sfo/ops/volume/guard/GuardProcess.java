@@ -13,10 +13,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 
 /**
- * One process of the {@link GuardProgram}. It outlives the agent, which finds it again through its pid file.
+ * One process of {@code backing-guard.c}. It outlives the agent, which finds it again through its pid file.
  *
  * @param mode the program's first argument
  * @param folder for the pid file and the log
@@ -54,7 +55,7 @@ record GuardProcess(Exec exec, String mode, Path folder) {
             throw new HostException("cannot create " + folder + ": " + e.getMessage(), e);
         }
         List<String> argv = new ArrayList<>(List.of(
-                GuardProgram.path(),
+                Bundled.BACKING_GUARD.path(),
                 mode,
                 backing.toAbsolutePath().toString(),
                 pidFile().toString()));

@@ -13,6 +13,7 @@ import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.ops.volume.disk.DiskErrors.Failure;
+import sfo.ops.volume.qemu.daemon.ErrorHold;
 import sfo.ops.volume.qemu.daemon.FailedRequests;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.state.MirrorRecord;
@@ -51,6 +52,37 @@ final class QemuHealth implements VolumeHealth {
 
     @Override
     public Optional<Fault> diagnose(Symptom symptom, Call call) throws HostException {
+        if (holdsError()) {
+            return Optional.of(heldError(call));
+        }
+        Optional<Fault> fault = findFault(symptom, call);
+        if (fault.isEmpty() && symptom == Symptom.NONE) {
+            side.errorHold.onDiskWorks();
+        }
+        return fault;
+    }
+
+    @Override
+    public boolean holdsError() {
+        return side.errorHold.isHolding();
+    }
+
+    @Override
+    public void passErrors() throws HostException {
+        side.errorHold.want(false);
+    }
+
+    private Fault heldError(Call call) throws HostException {
+        collectErrors(call);
+        Fault cause = inspectOpenDisk()
+                .or(() -> side.errors.fault(disk.path(), volume))
+                .orElseGet(() -> disk.fault(volume, "has failed a request", false));
+        return Fault.Kind.DISK.fails(
+                volume.name(),
+                cause.text() + "; clients wait up to " + ErrorHold.LIMIT.toSeconds() + " s for a handover");
+    }
+
+    private Optional<Fault> findFault(Symptom symptom, Call call) throws HostException {
         Optional<Fault> fault = probe(symptom, call);
         Optional<MirrorRecord> record = side.record();
         if (record.isEmpty() || symptom == Symptom.STUCK) {
@@ -101,7 +133,8 @@ final class QemuHealth implements VolumeHealth {
         if (side.failedRequests.takeDroppedRead()
                 && !side.waitsForReplica()
                 && side.front.daemon.running()
-                && !side.front.daemon.answers(Call.within(BUSY))) {
+                && !side.front.daemon.answers(Call.within(BUSY))
+                && !side.errorHold.onUnansweredError()) {
             side.core.failNextRead(Call.within(ANSWER));
         }
     }
@@ -237,6 +270,7 @@ final class QemuHealth implements VolumeHealth {
     @Override
     public boolean cutOff(Call call) throws HostException {
         side.front.abort(call);
+        passErrors();
         side.noteLink();
         side.evidence.onStopped(System.nanoTime());
         recordLastState();

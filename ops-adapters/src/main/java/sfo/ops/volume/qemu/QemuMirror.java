@@ -84,6 +84,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         this.fuse = new FuseExport(exec);
         this.sides = new QemuVolumes(exec, data, run, network, tick);
         this.renewal = new KeyRenewal(this);
+        sides.afterProbe(QemuVolume::updateErrorHold);
         sides.afterProbe(QemuHealth::endRepeatedRead);
         sides.afterProbe(renewal::apply);
         sides.afterProbe(this::watchOlderCopy);
@@ -482,7 +483,11 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     @Override
     public void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {
-        with(group, volume.name(), side -> side.hold.set(hold));
+        with(group, volume.name(), side -> {
+            side.hold.set(hold);
+            side.errorHold.want(hold);
+            side.updateErrorHold();
+        });
     }
 
     @Override
@@ -569,7 +574,9 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         }
         Backing backing = backing(side.group, sized);
         boolean reserved = reservation(side, sized).isHeld();
-        side.protection.open(backing, call, () -> side.coreDaemon.start(CoreDaemon.arguments(backing, reserved), call));
+        Map<String, String> environment = side.errorHold.environment(CoreDaemon.NODE, backing.path(), sized.bytes());
+        side.protection.open(
+                backing, call, () -> side.coreDaemon.start(CoreDaemon.arguments(backing, reserved), environment, call));
     }
 
     String address() {

@@ -27,6 +27,7 @@ import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
+import sfo.ops.volume.qemu.daemon.ErrorHold;
 import sfo.ops.volume.qemu.daemon.FailedRequests;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.ops.volume.qemu.link.LinkEvidence;
@@ -63,6 +64,7 @@ final class QemuVolume {
     final CoreDaemon core;
     final WriteHold hold;
     final VoteHold vote;
+    final ErrorHold errorHold;
     final MirrorJobs jobs;
     final FailedRequests failedRequests;
     final DiskErrors errors;
@@ -125,6 +127,7 @@ final class QemuVolume {
         Suspension freeze = new Suspension(exec, folder.resolve("frozen"));
         freeze.recover();
         this.frozen = new FileSystemFreeze(freeze, front::disk);
+        this.errorHold = new ErrorHold(folder);
         this.hold = new WriteHold(folder.resolve("hold"));
         this.vote = new VoteHold(
                 records.resolve(name + ".hold"), folder.resolve("held"), lock.newCondition(), () -> sides.tell(this));
@@ -176,7 +179,17 @@ final class QemuVolume {
         }
         if (last == null || last.sync() != next.sync() || last.role() != next.role()) {
             sides.tell(this);
+            updateErrorHold();
         }
+    }
+
+    void updateErrorHold() throws HostException {
+        errorHold.update(
+                record().filter(now -> now.role() == Role.PRIMARY
+                                && now.sync() == Sync.REPLICATING
+                                && !now.volume().mirrorsAsynchronously())
+                        .isPresent(),
+                System.nanoTime());
     }
 
     void forget() throws HostException {

@@ -7,22 +7,28 @@ import static sfo.ops.Samples.claim;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Samples;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.ops.volume.disk.DeviceHealth;
+import sfo.ops.volume.qemu.daemon.ErrorHold;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
+import sfo.testing.Invariants;
 import sfo.testing.SimulatedDisk;
 
 /** One range of a disk fails, and its size stays the same. */
@@ -135,5 +141,60 @@ class BadSectorsTest extends Sandbox {
         assertThat(Files.mismatch(before, pair.image("b"))).isEqualTo(-1);
         assertThat(pair.b.state(volume).otherCopies().older()).isTrue();
         assertThatThrownBy(() -> pair.begin(pair.a, pair.b, volume, FIRST)).hasMessageContaining(device);
+    }
+
+    private CompletableFuture<Boolean> startFailingRequest(boolean write) throws Exception {
+        pair.a.mirror.holdAfterLinkLoss(GROUP, volume, true);
+        if (write) {
+            disk.failWrites(BAD_OFFSET, BAD_LENGTH);
+        } else {
+            disk.failReads(BAD_OFFSET, BAD_LENGTH);
+        }
+        CompletableFuture<Boolean> succeeded = CompletableFuture.supplyAsync(
+                () -> unchecked(() -> write
+                        ? writes(pair.a)
+                        : attempt("md5sum", pair.a.mirror.disk(GROUP, "v1")).ok()),
+                work -> new Thread(work).start());
+        until(() -> succeeded.isDone() || pair.a.mirror.health(GROUP, volume).holdsError());
+        Invariants.holdsFor(Duration.ofSeconds(1), "the request waits", () -> !succeeded.isDone());
+        return succeeded;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void withAutomaticFailoverAFailedRequestWaitsUntilTheVolumeIsCutOff(boolean write) throws Exception {
+        CompletableFuture<Boolean> succeeded = startFailingRequest(write);
+        pair.a.restartAgent();
+
+        assertThat(fault(Symptom.NONE)).contains(Fault.Kind.DISK);
+        assertThat(pair.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
+        assertThat(succeeded).isNotDone();
+
+        pair.a.mirror.health(GROUP, volume).cutOff(call());
+        assertThat(succeeded.get()).isFalse();
+        assertThat(pair.a.state(volume).otherCopies().peerComplete()).isTrue();
+        assertThat(fault(Symptom.UNUSED)).contains(Fault.Kind.MEDIA);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void withoutAHandoverTheErrorFollowsAndIsNotHeldAgain(boolean write) throws Exception {
+        CompletableFuture<Boolean> succeeded = startFailingRequest(write);
+
+        pair.a.side().errorHold.update(true, System.nanoTime() + ErrorHold.LIMIT.toNanos());
+
+        assertThat(succeeded.get()).isFalse();
+        assertThat(fault(Symptom.NONE)).contains(Fault.Kind.MEDIA);
+        assertThat(pair.a.side().errorHold.onUnansweredError()).isFalse();
+    }
+
+    @Test
+    void noErrorIsHeldWithoutACurrentReplica() throws Exception {
+        pair.a.mirror.holdAfterLinkLoss(GROUP, volume, true);
+        pair.a.disconnect(volume);
+        disk.failWrites(BAD_OFFSET, BAD_LENGTH);
+
+        assertThat(pair.a.side().errorHold.onUnansweredError()).isFalse();
+        assertThat(writes(pair.a)).isFalse();
     }
 }

@@ -32,6 +32,9 @@ public final class FailedRequests {
             Pattern.compile("nbd_co_send_\\w+_error .*error = (\\d+) .*'(?:writing to file|flush) failed'");
     /** A snapshot that was given up denies reads, whatever the state of the disk. */
     private static final Pattern READ = Pattern.compile("reading from file failed: (?!Permission denied)(.+)\n");
+    /** The kernel cannot log an error that the {@link ErrorHold} keeps from it. */
+    private static final Pattern HELD = Pattern.compile("holding error (\\d+) of a (read|write)\n");
+
     /** NBD sends EINVAL for any error that it has no number for, such as a medium error. */
     private static final Map<String, String> CAUSES =
             Map.of("1", "not permitted", "5", "I/O error", "22", "device error", "28", "no space left");
@@ -96,6 +99,10 @@ public final class FailedRequests {
     }
 
     private void parse(String output) {
+        HELD.matcher(output)
+                .results()
+                .forEach(line -> reported.add(new Request(
+                        line.group(2).equals("write"), CAUSES.get(line.group(1)) + " on a " + line.group(2))));
         WRITE.matcher(output)
                 .results()
                 .flatMap(line -> Stream.ofNullable(CAUSES.get(line.group(1))))
@@ -114,7 +121,9 @@ public final class FailedRequests {
             file.read(bytes, position);
             String text = StandardCharsets.ISO_8859_1.decode(bytes.flip()).toString();
             position += text.lastIndexOf('\n') + 1;
-            if ((text.contains("nbd_co_send_") || READ.matcher(text).find())
+            if ((text.contains("nbd_co_send_")
+                            || HELD.matcher(text).find()
+                            || READ.matcher(text).find())
                     && (text.endsWith("\n") || text.length() == MOST_BYTES)) {
                 file.truncate(0);
                 position = 0;

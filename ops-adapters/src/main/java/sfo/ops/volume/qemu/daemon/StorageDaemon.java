@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -91,8 +92,12 @@ public final class StorageDaemon {
 
     /** Starts the daemon unless it is running, and waits until its monitor answers. */
     public void start(List<String> arguments, Call call) throws HostException {
+        start(arguments, Map.of(), call);
+    }
+
+    public void start(List<String> arguments, Map<String, String> environment, Call call) throws HostException {
         while (!running()) {
-            launch(arguments, call);
+            launch(arguments, environment, call);
             try {
                 Call first = call.atMost(FIRST_ANSWER);
                 monitor(first);
@@ -109,7 +114,7 @@ public final class StorageDaemon {
         }
     }
 
-    private void launch(List<String> arguments, Call call) throws HostException {
+    private void launch(List<String> arguments, Map<String, String> environment, Call call) throws HostException {
         endUnlisted(call);
         try {
             Files.createDirectories(folder);
@@ -129,7 +134,7 @@ public final class StorageDaemon {
                 "--pidfile",
                 pidFile().toString()));
         long begun = System.nanoTime();
-        startAsIoFlusher(argv);
+        startAsIoFlusher(argv, environment);
         while (!Files.exists(monitor()) || !running()) {
             call.check("starting " + TOOL + ", the " + name + " daemon in " + folder);
             if (System.nanoTime() - begun > HEALTHY.toNanos() && all().isEmpty()) {
@@ -144,13 +149,15 @@ public final class StorageDaemon {
      * Starts the daemon as an I/O flusher, see prctl(2). Otherwise, under memory pressure, it could wait for its own
      * writeback.
      */
-    private void startAsIoFlusher(List<String> argv) throws HostException {
+    private void startAsIoFlusher(List<String> argv, Map<String, String> environment) throws HostException {
+        Map<String, String> variables = new HashMap<>(MALLOC);
+        variables.putAll(environment);
         try {
             if (!Native.startsDisks(true)) {
                 LOG.info("{} may hang when memory runs out: the agent does not have CAP_SYS_RESOURCE", folder);
             }
             try {
-                exec.daemon(argv, MALLOC, log());
+                exec.daemon(argv, variables, log());
             } finally {
                 Native.startsDisks(false);
             }

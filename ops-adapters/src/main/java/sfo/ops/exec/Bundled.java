@@ -1,4 +1,4 @@
-package sfo.ops.volume.guard;
+package sfo.ops.exec;
 
 import com.sun.jna.LastErrorException;
 import com.sun.jna.Native;
@@ -9,13 +9,16 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import sfo.ops.api.HostException;
 
-/** The bundled program {@code backing-guard.c}. It runs from memory, because a directory may be full or mounted noexec. */
-final class GuardProgram {
-    private static final String NAME = "backing-guard";
+/** Native code from {@code src/main/c}. It runs from memory, because a directory may be full or mounted noexec. */
+public final class Bundled {
+    public static final Bundled BACKING_GUARD = new Bundled("backing-guard");
+    public static final Bundled HOLD_ERRORS = new Bundled("hold-errors.so");
+
     private static final int MFD_CLOEXEC = 0x1;
     private static final int MFD_EXEC = 0x10;
 
-    private static @Nullable String path;
+    private final String name;
+    private @Nullable String path;
 
     private static final class C {
         static {
@@ -31,20 +34,22 @@ final class GuardProgram {
         static native int close(int fd);
     }
 
-    private GuardProgram() {}
+    private Bundled(String name) {
+        this.name = name;
+    }
 
-    /** The program's path, which is valid while this process runs. */
-    static synchronized String path() throws HostException {
+    /** The file's path, which is valid while this process runs. */
+    public synchronized String path() throws HostException {
         if (path == null) {
             path = unpack();
         }
         return path;
     }
 
-    private static String unpack() throws HostException {
-        try (InputStream in = GuardProgram.class.getResourceAsStream("/sfo/ops/server/" + NAME)) {
+    private String unpack() throws HostException {
+        try (InputStream in = Bundled.class.getResourceAsStream("/sfo/ops/server/" + name)) {
             if (in == null) {
-                throw new HostException("the bundled program " + NAME + " is missing; reinstall the agent package");
+                throw new HostException("the bundled file " + name + " is missing; reinstall the agent package");
             }
             byte[] program = in.readAllBytes();
             Path descriptors = Path.of("/proc/self/fd").toRealPath();
@@ -55,15 +60,15 @@ final class GuardProgram {
             }
             return descriptors + "/" + fd;
         } catch (IOException | LastErrorException e) {
-            throw new HostException("cannot unpack the bundled program " + NAME + ": " + e.getMessage(), e);
+            throw new HostException("cannot unpack the bundled file " + name + ": " + e.getMessage(), e);
         }
     }
 
-    private static int createFile() {
+    private int createFile() {
         try {
-            return C.memfd_create(NAME, MFD_CLOEXEC | MFD_EXEC);
+            return C.memfd_create(name, MFD_CLOEXEC | MFD_EXEC);
         } catch (LastErrorException unknownFlag) {
-            return C.memfd_create(NAME, MFD_CLOEXEC); // Before Linux 6.3, every such file is executable.
+            return C.memfd_create(name, MFD_CLOEXEC); // Before Linux 6.3, every such file is executable.
         }
     }
 }

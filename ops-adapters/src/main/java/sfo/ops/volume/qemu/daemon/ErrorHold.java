@@ -1,0 +1,129 @@
+package sfo.ops.volume.qemu.daemon;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
+
+/**
+ * Makes a primary's requests wait at the first error of its disk, so that the group is handed over before a client sees the
+ * error (ADR 0012). The core daemon does that by itself, with {@code hold-errors.c}.
+ *
+ * <p>The state is the name of one empty file, which either process renames: from armed to held at an error, and to passed
+ * after {@link #LIMIT}. Without the file, errors pass too.
+ */
+public final class ErrorHold {
+    public static final Duration LIMIT = Duration.ofSeconds(30);
+
+    private final Path armed;
+    private final Path held;
+    private final Path passed;
+
+    /** Empty until this run of the agent has set it. */
+    private Optional<Boolean> wanted = Optional.empty();
+
+    private OptionalLong heldSince = OptionalLong.empty();
+
+    public ErrorHold(Path directory) {
+        armed = directory.resolve("errors.armed");
+        held = directory.resolve("errors.held");
+        passed = directory.resolve("errors.passed");
+    }
+
+    /** The environment of a core daemon that serves the first {@code bytes} of the disk under this export name. */
+    public Map<String, String> environment(String export, Path disk, long bytes) throws HostException {
+        return Map.of(
+                "LD_PRELOAD",
+                Bundled.HOLD_ERRORS.path(),
+                "SFO_ERRORS_ARMED",
+                armed.toString(),
+                "SFO_ERRORS_HELD",
+                held.toString(),
+                "SFO_ERRORS_PASSED",
+                passed.toString(),
+                "SFO_ERRORS_SECONDS",
+                String.valueOf(LIMIT.toSeconds()),
+                "SFO_EXPORT",
+                export,
+                "SFO_DISK",
+                disk.toString(),
+                "SFO_BYTES",
+                String.valueOf(bytes));
+    }
+
+    /** Sets whether the group would be handed over automatically. */
+    public synchronized void want(boolean hold) throws HostException {
+        wanted = Optional.of(hold);
+        if (!hold) {
+            disarm();
+        }
+    }
+
+    /**
+     * @param replicated whether the replica has every write; otherwise there is no handover to wait for
+     * @param now by the monotonic clock
+     */
+    public synchronized void update(boolean replicated, long now) throws HostException {
+        if (!replicated) {
+            disarm();
+        } else if (wanted.orElse(false) && states().stream().noneMatch(Files::exists)) {
+            try {
+                Files.createFile(armed);
+            } catch (IOException e) {
+                throw new HostException("cannot create " + armed + ": " + e.getMessage(), e);
+            }
+        }
+        heldSince = isHolding() ? OptionalLong.of(heldSince.orElse(now)) : OptionalLong.empty();
+        if (now - heldSince.orElse(now) >= LIMIT.toNanos()) {
+            rename(held, passed);
+        }
+    }
+
+    public boolean isHolding() {
+        return Files.exists(held);
+    }
+
+    /** Starts the hold for a failed request that gets no reply, and returns whether that request must wait. */
+    public synchronized boolean onUnansweredError() throws HostException {
+        rename(armed, held);
+        return isHolding();
+    }
+
+    /** Until the disk is found to work, clients do not wait for it a second time. */
+    public synchronized void onDiskWorks() throws HostException {
+        rename(passed, armed);
+    }
+
+    /** In the order of the renames, so that a reader cannot miss the file. */
+    private List<Path> states() {
+        return List.of(armed, held, passed);
+    }
+
+    private void disarm() throws HostException {
+        for (Path state : states()) {
+            try {
+                Files.deleteIfExists(state);
+            } catch (IOException e) {
+                throw new HostException("cannot remove " + state + ": " + e.getMessage(), e);
+            }
+        }
+    }
+
+    private static void rename(Path from, Path to) throws HostException {
+        try {
+            Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        } catch (NoSuchFileException inAnotherState) {
+            // The transition does not apply.
+        } catch (IOException e) {
+            throw new HostException("cannot rename " + from + ": " + e.getMessage(), e);
+        }
+    }
+}
