@@ -204,16 +204,20 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
     }
 
     void beforeStop() {
-        parts.forEach(Part::beforeStop);
+        lastFirst().forEach(Part::beforeStop);
+    }
+
+    private List<Part> lastFirst() {
+        List<Part> all = new ArrayList<>(parts);
+        Collections.reverse(all);
+        return all;
     }
 
     /** Stops the actors, parts and hello endpoint, and releases the lock. The groups stop only at a system shutdown. */
     @Override
     public void close() {
         systems.end();
-        List<Part> reversed = new ArrayList<>(parts);
-        Collections.reverse(reversed);
-        reversed.forEach(Agent::closed);
+        lastFirst().forEach(Agent::closed);
         hellos.close();
         helloServer.close();
         storageServer.ifPresent(HelloServer::close);

@@ -114,7 +114,7 @@ public final class Main implements Runnable {
     }
 
     /**
-     * Runs an agent until the JVM is told to end (SIGTERM, SIGINT), which takes less than 3 s and exits with 0.
+     * Runs an agent until the JVM is told to end (SIGTERM, SIGINT), and then exits with 0.
      *
      * @throws SettingsErrors if the settings break rules
      * @throws StartRefused if it can't start

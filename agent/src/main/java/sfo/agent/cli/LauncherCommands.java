@@ -25,7 +25,7 @@ final class LauncherCommands {
             description = {
                 "Run this appliance's agent in the foreground.",
                 "Servers and mirrors keep running while the agent is stopped. In a group with a lease, clients pause"
-                        + " when the lease expires. After a restart, the agent resumes unfinished operations."
+                        + " a minute after an orderly stop, or sooner after a crash. After a restart, the agent resumes unfinished operations."
             },
             footer = {
                 "",

@@ -10,10 +10,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.failover.StartPreflight;
@@ -46,6 +48,7 @@ final class EffectRunner {
     private static final BiConsumer<EffectRunner, MemberEffect> EFFECTS = new Dispatch<MemberEffect, EffectRunner>(
                     MemberEffect.class)
             .ignore(MemberEffect.PublishStanding.class) // GroupMember does this, because it has the stored state.
+            .ignore(MemberEffect.ReadyToStop.class)
             .on(MemberEffect.Send.class, (r, e) -> r.around.peers().tell(e.to(), e.message()))
             .on(MemberEffect.Reply.class, (r, e) -> r.operators.answer(e.requestId(), e.answer()))
             .on(MemberEffect.Show.class, (r, e) -> r.operators.show(e.requestId(), e.progress()))
@@ -69,6 +72,7 @@ final class EffectRunner {
             .on(
                     MemberEffect.ReleaseWrites.class,
                     (r, e) -> r.tellMirrors(new MirrorInput.Release(e.volume(), e.link(), e.discardable())))
+            .on(MemberEffect.EndLinks.class, (r, e) -> r.tellMirrors(new MirrorInput.EndLinks(e.links())))
             .on(MemberEffect.SayHello.class, (r, e) -> r.around.peers().sayHello())
             .on(MemberEffect.ListConnections.class, (r, e) -> r.listConnections())
             .on(MemberEffect.Down.class, (r, e) -> r.around.peers().down(e.appliance()))
@@ -90,6 +94,9 @@ final class EffectRunner {
     private final Supplier<Memory> memory;
     private final Assessor assessor;
     private final HealthPoller health;
+
+    /** The newest renewal that has not been started. Its monitor keeps the renewals in order. */
+    private final AtomicReference<MemberEffect.@Nullable PassUntil> renewal = new AtomicReference<>();
 
     /**
      * @param memory what the member knows at this moment; asked on any thread
@@ -245,9 +252,10 @@ final class EffectRunner {
 
     /** A late renewal is safe: the lease then ends at its earlier time. */
     private void passUntil(MemberEffect.PassUntil a) {
+        renewal.set(a);
         around.runner()
                 .blocking(() -> {
-                    around.host().passUntil(a.group(), a.nanos(), Call.within(LEASE));
+                    writeLease();
                     return a;
                 })
                 .whenComplete((done, error) -> {
@@ -255,6 +263,16 @@ final class EffectRunner {
                         log.warn("failed to renew the lease of group {}: {}", me.group(), message(error));
                     }
                 });
+    }
+
+    private void writeLease() throws HostException {
+        synchronized (renewal) {
+            MemberEffect.PassUntil next = renewal.getAndSet(null);
+            if (next != null) {
+                around.host().passUntil(next.group(), next.nanos(), Call.within(LEASE));
+                comesIn.accept(new Input.LeaseWritten(next.nanos()));
+            }
+        }
     }
 
     private void listConnections() {

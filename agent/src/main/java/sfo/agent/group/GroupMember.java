@@ -38,6 +38,7 @@ import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.core.Stopping;
 import sfo.agent.rules.member.replication.Assignment;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.saga.SagaViews;
@@ -75,6 +76,9 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     public record Wanted(OperatorRequest request, CompletableFuture<Answer> reply, Consumer<Progress> progress)
             implements Command {}
 
+    /** The agent stops once {@code ready} completes. */
+    record PrepareStop(Stopping what, CompletableFuture<Boolean> ready) implements Command {}
+
     /** A timer, or the result of an effect. */
     record In(Input input) implements Command {}
 
@@ -93,6 +97,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     private final PendingRequests operators = new PendingRequests();
     private final EffectRunner effects;
     private volatile Memory memory;
+    private PrepareStop stop = new PrepareStop(Stopping.NOTHING, new CompletableFuture<>());
     /** The answers to give if the journal fails to store the current decision. */
     private List<MemberEffect> repliesIfLost = List.of();
 
@@ -171,6 +176,10 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 .forAnyState()
                 .onCommand(PeerSays.class, (state, c) -> received(state, c.message()))
                 .onCommand(In.class, (state, c) -> on(state, c.input()))
+                .onCommand(PrepareStop.class, (state, c) -> {
+                    stop = c;
+                    return on(state, new Input.StopRequested());
+                })
                 .onCommand(MirrorsAre.class, (state, c) -> on(state, new Input.Mirrors(c.states())))
                 .onCommand(
                         Wanted.class,
@@ -255,6 +264,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
             try {
                 if (effect instanceof MemberEffect.PublishStanding) {
                     tellStanding(state);
+                } else if (effect instanceof MemberEffect.ReadyToStop) {
+                    stop.ready().complete(true);
                 } else {
                     effects.carryOut(effect);
                 }
@@ -275,7 +286,8 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 System.nanoTime(),
                 UUID.randomUUID().toString(),
                 seen,
-                around.storable().getAsBoolean());
+                around.storable().getAsBoolean(),
+                stop.what());
     }
 
     /** Called when the journal has been replayed, at startup or after a failed write. */
@@ -302,7 +314,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                         new sfo.protocol.peer.Hello.GroupClaim(me.group(), state.version(), state.claim(), serves),
                         state.openOperation().isPresent());
         tellHolding(state);
-        mirrorKeeper.tell(new Mirrors.Assigned(me.group(), Assignment.of(state, me), mirrorStates));
+        mirrorKeeper.tell(new Mirrors.Assigned(me.group(), Assignment.of(state, me, stop.what()), mirrorStates));
     }
 
     private void tellHolding(GroupState state) {

@@ -8,11 +8,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.agent.backup.Backups;
 import sfo.agent.failover.StepRunner;
 import sfo.agent.group.GroupEnvironment.BackupSource;
@@ -22,10 +26,13 @@ import sfo.agent.membership.HelloWatch;
 import sfo.agent.membership.Membership;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Stopping;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
+import sfo.ops.api.Call;
 import sfo.ops.api.Host;
+import sfo.ops.api.HostException;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -35,6 +42,8 @@ import sfo.protocol.peer.PeerMessage;
 
 /** Groups, sagas, mirrors and config backups as a part of an agent. The step runner outlives the actor systems. */
 public final class GroupsPart implements Part {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupsPart.class);
+    private static final Duration END_OF_LINKS = Duration.ofSeconds(15);
     private static final Duration ANSWER = Duration.ofSeconds(5);
 
     private final StepRunner runner;
@@ -162,6 +171,37 @@ public final class GroupsPart implements Part {
     @Override
     public List<Hello.GroupClaim> groups() {
         return List.copyOf(claims.values());
+    }
+
+    /** Lets each group arrange with its peers that the stop pauses no client. */
+    @Override
+    public void beforeStop() {
+        ActorRef<Object> registry = groups;
+        if (registry == null || claims.isEmpty()) {
+            return;
+        }
+        Stopping what;
+        try {
+            what = host().isShuttingDown(Call.within(ANSWER)) ? Stopping.SYSTEM : Stopping.AGENT;
+        } catch (HostException e) {
+            LOG.warn("cannot tell whether the system is shutting down, so clients may pause: {}", e.getMessage());
+            return;
+        }
+        Duration limit = what == Stopping.SYSTEM ? END_OF_LINKS : ANSWER;
+        Map<String, CompletableFuture<Boolean>> prepared = new TreeMap<>();
+        for (String group : claims.keySet()) {
+            CompletableFuture<Boolean> ready = new CompletableFuture<>();
+            registry.tell(new Groups.ToMember(group, new GroupMember.PrepareStop(what, ready)));
+            prepared.put(group, ready.completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS));
+        }
+        prepared.forEach((group, ready) -> {
+            if (!ready.join()) {
+                LOG.warn(
+                        "group {}: the peers did not prepare for this stop within {} s, so clients may pause",
+                        group,
+                        limit.toSeconds());
+            }
+        });
     }
 
     @Override

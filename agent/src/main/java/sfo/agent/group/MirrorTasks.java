@@ -12,6 +12,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import sfo.agent.rules.member.core.Link;
 import sfo.agent.rules.member.replication.MirrorInput;
 import sfo.agent.rules.member.replication.MirrorTask;
 import sfo.agent.rules.member.replication.ReplicationMachine;
@@ -98,11 +99,24 @@ final class MirrorTasks {
             if (drop.appliesTo(mirror().state(group, volume, call()))) {
                 endLink(group, volume);
             }
+        } else if (task instanceof MirrorTask.EndLinks end) {
+            endLinks(group, end.links());
         } else if (task instanceof MirrorTask.Destroy) {
             mirror().destroy(group, volume, call());
         } else {
             throw new IllegalStateException("no handler for " + task);
         }
+    }
+
+    /** No volume writes alone while another still reaches its replica, so the replicas stay crash-consistent. */
+    private void endLinks(String group, List<Link> links) throws HostException {
+        List<Link> rest = links.subList(1, links.size());
+        mirror().endLink(
+                        group,
+                        links.get(0).volume(),
+                        links.get(0).name(),
+                        rest.isEmpty() ? Optional.empty() : Optional.of(() -> endLinks(group, rest)),
+                        call());
     }
 
     /** Also lets the writes complete that wait for the replica under the policy BLOCK. */

@@ -41,7 +41,7 @@ public interface Part extends AutoCloseable {
         return List.of();
     }
 
-    /** Called once when the agent is told to stop, while its actors still run. May block at a system shutdown. */
+    /** Called once when the agent is told to stop, in reverse order, while its actors still run. May wait for peers. */
     default void beforeStop() {}
 
     /**

@@ -29,6 +29,12 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         /** Also cuts the power. */
         LOSE_JOURNAL,
         KILL_AGENT,
+        /** Stops the agent in order. */
+        STOP_AGENT,
+        /** Stops the agent as a system shutdown does, and then cuts the power. */
+        SHUT_DOWN,
+        /** The appliance runs a release that knows nothing of orderly stops. */
+        OLDER_AGENT,
         START_AGENT,
         FREEZE,
         THAW,
@@ -269,7 +275,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    private Action at(long when) {
+    Action at(long when) {
         return new Action(when, kind, node, other, number, group);
     }
 

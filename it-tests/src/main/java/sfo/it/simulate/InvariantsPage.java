@@ -76,6 +76,8 @@ final class InvariantsPage {
                 commands follow: each must do what its dry run predicts, and keep the service. Finally the other appliances return.
                 An override excuses nothing here, unless another appliance had taken the group over.
 
+                Seeds from 9,000,000,000 on add orderly stops of agents and systems to those ranges, with faults and older voters.
+
                 Each invariant is checked after every event that could break it. I7 is also checked after all faults are repaired,
                 and I8 only in schedules with config backups. I5 concerns processes, so only real scenarios test it. Two active
                 appliances or lost writes are not a violation if an operator caused them: with `--override`, `--accept-loss`,

@@ -146,6 +146,16 @@ final class Mirror {
         then.accept(p.copy.held ? "no majority" : "");
     }
 
+    void endAtOnce(Participant p, String link) {
+        if (p.isPrimary() && p.copy.link.equals(link)) {
+            world.log(p.name + " ends its link for a shutdown");
+            p.copy.link = "";
+            p.copy.setSync(Sync.SOLO, p.node.wall());
+            p.copy.release();
+            stalledSince = -1;
+        }
+    }
+
     void release(Participant p, String link, boolean discardable) {
         if (p.isPrimary() && p.copy.link.equals(link)) {
             if (p.copy.lost) {

@@ -2,9 +2,13 @@ package sfo.it.simulate;
 
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
+import sfo.agent.rules.member.core.Input;
+import sfo.agent.rules.member.core.Stopping;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.protocol.control.Requests.Operator;
 
@@ -28,6 +32,12 @@ final class Node {
     /** Whether it stays off until the administrator has repaired it. */
     boolean outOfOrder;
 
+    /** Whether its agent knows nothing of orderly stops. */
+    boolean older;
+
+    Stopping stopping = Stopping.NOTHING;
+    private final Set<Participant> readyToStop = new HashSet<>();
+
     private int boots;
     private long upAt;
     private final double rate;
@@ -39,6 +49,10 @@ final class Node {
     private boolean hasLostJournal;
     private boolean agent;
     private int run;
+
+    /** Whether it was told to start while it was still stopping. */
+    private boolean startsAfterStop;
+
     /** Each peer's last response other than a group heartbeat. */
     private final Map<String, PeerResponse> seen = new HashMap<>();
 
@@ -153,7 +167,43 @@ final class Node {
         hasLostJournal = true;
     }
 
+    void stop(Stopping what) {
+        if (answers() && stopping == Stopping.NOTHING) {
+            world.log(name + " stops in order: " + what);
+            stopping = what;
+            readyToStop.clear();
+            if (older) {
+                completeStop();
+            } else {
+                later(OrderlyStops.LIMIT, this::completeStop);
+                participants.forEach(participant -> participant.take(new Input.StopRequested()));
+            }
+        }
+    }
+
+    void onReadyToStop(Participant participant) {
+        if (readyToStop.add(participant) && readyToStop.size() == participants.size()) {
+            later(world.randomInt(500), this::completeStop);
+        }
+    }
+
+    private void completeStop() {
+        boolean system = stopping == Stopping.SYSTEM;
+        boolean late = startsAfterStop;
+        if (system) {
+            powerCut();
+        } else {
+            killAgent();
+        }
+        if (late) {
+            powerOn();
+            startAgent();
+        }
+    }
+
     void killAgent() {
+        stopping = Stopping.NOTHING;
+        startsAfterStop = false;
         if (agent) {
             world.log("agent of " + name + " is killed");
             agent = false;
@@ -163,6 +213,7 @@ final class Node {
     }
 
     void startAgent() {
+        startsAfterStop = stopping != Stopping.NOTHING;
         if (power && !agent && !frozen && world.now() >= upAt) {
             world.log("agent of " + name + " starts");
             agent = true;

@@ -117,6 +117,7 @@ final class Participant {
     boolean gated;
 
     private long passUntil;
+    private long renewals;
 
     Participant(Group group, Node node) {
         this.group = group;
@@ -431,7 +432,7 @@ final class Participant {
     }
 
     private Moment moment() {
-        return new Moment(node.wall(), node.nanos(), world.freshId(), node.seen(), node.storable());
+        return new Moment(node.wall(), node.nanos(), world.freshId(), node.seen(), node.storable(), node.stopping);
     }
 
     private void store(Decision decision) {
@@ -524,7 +525,9 @@ final class Participant {
     private void runEffect(MemberEffect effect) {
         if (effect instanceof MemberEffect.PublishStanding) {
             updateBackups();
-            state.definition().ifPresent(known -> replication.take(new MirrorInput.Assigned(Assignment.of(state, me))));
+            state.definition()
+                    .ifPresent(known ->
+                            replication.take(new MirrorInput.Assigned(Assignment.of(state, me, node.stopping))));
         } else if (effect instanceof MemberEffect.PeerMirrors a) {
             replication.take(new MirrorInput.PeerStates(a.peer(), a.states()));
         } else if (effect instanceof MemberEffect.Send a) {
@@ -587,11 +590,23 @@ final class Participant {
         } else if (effect instanceof MemberEffect.ReadSaga a) {
             take(new Input.SagaRead(a.requestId(), a.request(), a.saga(), sagaState(a.saga())));
         } else if (effect instanceof MemberEffect.PassUntil a) {
+            long mine = ++renewals;
             node.later(2 + world.randomInt(40), () -> {
+                if (mine != renewals && !state.extensions().isEmpty()) {
+                    return; // The agent never lets a renewal overtake a later one.
+                }
                 long left = node.millisUntil(a.nanos());
                 passUntil = left > 0 ? world.now() + left : passUntil;
+                if (!state.extensions().isEmpty()) {
+                    passUntil = world.now() + left;
+                    take(new Input.LeaseWritten(a.nanos()));
+                }
                 host.leaseRenewed();
             });
+        } else if (effect instanceof MemberEffect.ReadyToStop) {
+            node.onReadyToStop(this);
+        } else if (effect instanceof MemberEffect.EndLinks a) {
+            replication.take(new MirrorInput.EndLinks(a.links()));
         } else if (effect instanceof MemberEffect.WakeIn a) {
             node.later(a.millis(), () -> take(new Input.Wake()));
         } else if (effect instanceof MemberEffect.Fence a) {
@@ -658,7 +673,9 @@ final class Participant {
         Participant other = group.on(to);
         GroupMessage message = sent instanceof Beat beat && world.isBeforeUpgrade()
                 ? VoteDefects.copy(beat, beat.mirrors(), Optional.empty())
-                : sent;
+                : sent instanceof Beat newer && other.node.older
+                        ? VoteDefects.copy(newer, newer.mirrors(), newer.replicas())
+                        : sent;
         world.deliver(node, other.node, () -> other.take(new Input.Received(message)));
     }
 

@@ -48,6 +48,10 @@ final class Replication {
                     (r, task) -> r.end(task, r.mirror().confirm(r.participant, task.claim(), task.link())))
             .on(MirrorTask.Close.class, (r, task) -> r.endLinkIf(task.appliesTo(r.state()), task))
             .on(MirrorTask.Drop.class, (r, task) -> r.endLinkIf(task.appliesTo(r.state()), task))
+            .on(MirrorTask.EndLinks.class, (r, task) -> {
+                r.mirror().endAtOnce(r.participant, task.links().get(0).name());
+                r.end(task, "");
+            })
             .on(MirrorTask.Destroy.class, (r, task) -> r.end(task, "the simulator destroys no volume"))
             .complete();
 

@@ -32,7 +32,8 @@ public final class Simulate implements Callable<Integer> {
                     + " on, disks, daemons and links fail. From " + World.FIRST_WITH_SHORT_LEASES
                     + " on, leases are short too. From " + World.FIRST_WITH_DELAYED_VOTES
                     + " on, votes are delayed. From " + World.FIRST_WITH_ADMINISTRATOR
-                    + " on, appliances stay off and an administrator follows the advice")
+                    + " on, appliances stay off and an administrator follows the advice. From "
+                    + World.FIRST_WITH_ORDERLY_STOPS + " on, agents and systems stop in order")
     private long seed = System.nanoTime() & 0xffffff;
 
     @Option(

@@ -12,6 +12,7 @@ import java.util.stream.LongStream;
 import sfo.agent.rules.definition.GrowthRules;
 import sfo.agent.rules.definition.InterfaceRules;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.core.Stopping;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Cidr;
@@ -76,9 +77,15 @@ final class Simulation {
         Schedule schedule = seed >= World.FIRST_WITH_DELAYED_VOTES && seed < World.FIRST_WITH_ADMINISTRATOR
                 ? new Schedule(DelayedVotes.VOTERS, DelayedVotes.schedule(new Random(seed)))
                 : schedule(base);
-        List<Action> actions = schedule.actions();
+        List<Action> actions = seed < World.FIRST_WITH_ORDERLY_STOPS
+                ? schedule.actions()
+                : OrderlyStops.added(
+                        new Random(seed),
+                        schedule.actions(),
+                        World.appliances(base, schedule.members()),
+                        World.isAutomatic(base));
         // The administrator's part begins at any point of the schedule.
-        int played = seed < World.FIRST_WITH_ADMINISTRATOR
+        int played = !World.hasAdministrator(seed)
                 ? actions.size()
                 : 1 + new SplittableRandom(~seed).nextInt(actions.size());
         return run(rules, seed, schedule.members(), actions.subList(0, played));
@@ -175,7 +182,7 @@ final class Simulation {
         Optional<World.Violation> violation = Optional.empty();
         try {
             long last = play(world, actions);
-            if (seed >= World.FIRST_WITH_ADMINISTRATOR) {
+            if (World.hasAdministrator(seed)) {
                 world.runUntil(world.now() + last);
                 new GuidedRecovery(world, seed).run();
             } else {
@@ -262,6 +269,9 @@ final class Simulation {
             case POWER_ON -> node.powerOn();
             case LOSE_JOURNAL -> node.loseJournal();
             case KILL_AGENT -> node.killAgent();
+            case STOP_AGENT -> node.stop(Stopping.AGENT);
+            case SHUT_DOWN -> node.stop(Stopping.SYSTEM);
+            case OLDER_AGENT -> node.older = true;
             case START_AGENT -> node.startAgent();
             case FREEZE -> node.freeze();
             case THAW -> node.thaw();

@@ -27,6 +27,7 @@ final class World {
     static final long FIRST_WITH_SHORT_LEASES = 6_000_000_000L;
     static final long FIRST_WITH_DELAYED_VOTES = 7_000_000_000L;
     static final long FIRST_WITH_ADMINISTRATOR = 8_000_000_000L;
+    static final long FIRST_WITH_ORDERLY_STOPS = 9_000_000_000L;
     static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
     /** Of every 500 automatic schedules, those from this one on start with agents that lack the vote. */
     static final long WITH_TIMING_RULE = 400;
@@ -131,6 +132,10 @@ final class World {
         for (int i = 0; i < appliances(seed, members); i++) {
             nodes.add(new Node(this, i));
         }
+    }
+
+    static boolean hasAdministrator(long seed) {
+        return seed >= FIRST_WITH_ADMINISTRATOR && seed < FIRST_WITH_ORDERLY_STOPS;
     }
 
     /** The seed below {@link #FIRST_WITH_DELAYED_VOTES} whose appliances and groups this seed uses. */

@@ -141,6 +141,17 @@ public abstract class Node implements Shell {
         awaitAgentExit();
     }
 
+    /** Stops the agent while a stand-in for systemd reports a shutdown. Needs real servers; cut the power next. */
+    public final void stopAgentForShutdown() {
+        sh("""
+                printf '#!/bin/sh\\necho stopping\\n' >/run/systemctl
+                chmod +x /run/systemctl
+                mount --bind /run/systemctl "$(command -v systemctl)"
+                mkdir -p /run/systemd/system
+                """);
+        stopAgent();
+    }
+
     public void awaitAgentExit() {
         Wait.until("the agent of " + this + " exits", () -> !agentRuns());
     }

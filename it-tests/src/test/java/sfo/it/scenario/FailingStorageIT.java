@@ -15,6 +15,9 @@ import sfo.it.cluster.Fault;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.client.KernelClient;
+import sfo.it.cluster.client.Program;
+import sfo.it.cluster.client.Protocol;
 import sfo.it.cluster.client.StockClients;
 import sfo.it.cluster.host.Health;
 import sfo.testing.HostTest;
@@ -50,6 +53,34 @@ class FailingStorageIT extends Scenario {
         Health.awaitReplicaVote(cluster, b);
         b.sfo.must("undo demo -y");
         Health.awaitHealthy(a);
+    }
+
+    @Test
+    void kernelClientsGetNoErrorFromADeadDisk() {
+        serve(localServers().disks(128).automatic());
+        a.sfo.must("target create demo vm --volume tank --size 32M");
+        KernelClient client = KernelClient.boot(cluster, 1);
+        List<RunningClient> programs = List.of(
+                client.mount(Protocol.NFS4, "n").start(Program.CREATE),
+                client.mount(Protocol.ISCSI, "vm").start(Program.SQLITE));
+        RunningClient smb = client.mount(Protocol.SMB, "s").start(Program.APPEND);
+        Health.awaitReplicaVote(cluster, a);
+        long since = System.nanoTime();
+
+        Fault.DISK_DEAD.inject(cluster, a);
+
+        b.sfo.awaitServing();
+        for (RunningClient program : programs) {
+            program.awaitWrite();
+            System.out.println(program.report(since));
+            assertThat(program.errors(since)).isEmpty();
+            program.assertNothingLost();
+        }
+        // The handover resets the connection, which can fail a request in flight, but not with the disk's error.
+        smb.awaitWrite();
+        System.out.println(smb.report(since));
+        assertThat(smb.errors(since)).noneMatch(error -> error.contains("Input/output") || error.contains("Read-only"));
+        smb.assertNothingLost();
     }
 
     @Test

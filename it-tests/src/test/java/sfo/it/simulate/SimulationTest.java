@@ -92,6 +92,36 @@ class SimulationTest {
         assertThat(tally.recoveries()).as("%s", tally).isGreaterThan(schedules / 4);
     }
 
+    @Test
+    void invariantsHoldWithOrderlyStops() {
+        assertThat(Simulation.search(new Rules(), World.FIRST_WITH_ORDERLY_STOPS, SCHEDULES / 3, new Tally())
+                        .map(SimulationTest::describeFailure))
+                .isEmpty();
+    }
+
+    @Test
+    void waitingForAnExtendedLeasePreventsSplitBrain() {
+        Rules hasty = new Rules() {
+            @Override
+            Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+                return me.self().equals("a") || state.extensions().isEmpty()
+                        ? super.member(me, state, memory, now, input)
+                        : new Decision(
+                                memory,
+                                List.of(new GroupEvent.LeaseExtensions(state.ordinal() + 1, List.of(), now.wall())),
+                                List.of());
+            }
+        };
+        List<Action> actions = List.of(
+                new Action(1_000, Action.Kind.STOP_AGENT, 0, 0, 0),
+                new Action(4_000, Action.Kind.CUT_APART, 0, 1, 0),
+                new Action(4_000, Action.Kind.CUT_APART, 0, 2, 0),
+                new Action(20_000, Action.Kind.FAILOVER_ACCEPT_LOSS, 1, 0, 0),
+                new Action(70_000, Action.Kind.FAILOVER_ACCEPT_LOSS, 1, 0, 0),
+                new Action(90_000, Action.Kind.HEAL, 0, 1, 0));
+        assertSplitBrainOnlyWith(hasty, seedsEndingIn(4), 2, actions);
+    }
+
     private static void assertEverythingHoldsInLargerGroups(int schedules) {
         Tally tally = new Tally();
         for (long first : List.of(World.FIRST_WITH_SPARES, World.FIRST_AUTOMATIC, World.FIRST_INTERRUPTED)) {

@@ -33,6 +33,7 @@ import sfo.agent.rules.member.election.ElectionState;
 import sfo.agent.rules.member.failover.FailoverState;
 import sfo.agent.rules.member.handover.GiverState;
 import sfo.agent.rules.member.handover.PreparationState;
+import sfo.agent.rules.member.lease.Extensions;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.lease.LeaseState;
 import sfo.agent.rules.member.liveness.LivenessMachine;
@@ -147,7 +148,8 @@ class StateDiagramsTest {
         private void observe(Member me, GroupState state, Memory memory, Moment now) {
             DecisionContext context = new DecisionContext(me, state, memory.operation(), now, signal -> {});
             LivenessMachine liveness = new LivenessMachine(context, memory.liveness());
-            LeaseMachine lease = new LeaseMachine(context, memory.lease(), liveness);
+            LeaseMachine lease = new LeaseMachine(
+                    context, memory.lease(), liveness, new Extensions(context, memory.extensions(), liveness));
             ReplicaVote vote = new ReplicaVote(
                     context, memory.vote(), liveness, new LocalReplicas(context, memory.replicas(), liveness));
             if (context.ownsClaim()) {

@@ -374,6 +374,13 @@ public final class VolumeBackEnds implements Mirror {
     }
 
     @Override
+    public void endLink(String group, Volume volume, String link, Optional<WhilePaused> first, Call call)
+            throws HostException {
+        Volume running = running(group, volume);
+        of(running).endLink(group, running, link, first, call);
+    }
+
+    @Override
     public void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {
         Volume running = running(group, volume);
         of(running).holdAfterLinkLoss(group, running, hold);

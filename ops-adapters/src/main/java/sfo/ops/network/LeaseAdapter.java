@@ -4,6 +4,7 @@ import com.sun.jna.LastErrorException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import sfo.ops.api.Adapter;
@@ -12,6 +13,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.network.nft.LeaseElements;
+import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IsolationLease;
@@ -27,6 +29,9 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
     private final Map<String, Long> until = new ConcurrentHashMap<>();
     /** The end of each group's lease as last written to the kernel. */
     private final Map<String, Long> written = new ConcurrentHashMap<>();
+
+    /** The groups in which this agent has replaced whatever lease an earlier one left. */
+    private final Set<String> adopted = ConcurrentHashMap.newKeySet();
 
     LeaseAdapter(Exec exec) {
         this.exec = exec;
@@ -121,16 +126,22 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         }
         boolean runs = written.getOrDefault(group.name(), Long.MIN_VALUE / 2) - System.nanoTime() > 0;
         written.remove(group.name());
-        if (host.call(() -> renew(group, nanos, runs), call)) {
+        if (host.call(() -> renew(group.interfaces(), nanos, runs), call)) {
             written.put(group.name(), nanos);
+        } else if (!adopted.contains(group.name())) {
+            // A missing interface must not leave an extended lease on the other one.
+            for (FailoverInterface slot : group.interfaces()) {
+                host.call(() -> renew(List.of(slot), nanos, false), call);
+            }
         }
+        adopted.add(group.name());
     }
 
     /** Returns false if an interface or its table does not exist, as before the plan has created them. */
-    private static boolean renew(GroupDefinition group, long until, boolean running) throws HostException {
+    private static boolean renew(List<FailoverInterface> slots, long until, boolean running) throws HostException {
         Map<String, Integer> indexes = new HashMap<>();
         try {
-            group.interfaces().forEach(slot -> indexes.put(slot.slot(), Libc.if_nametoindex(slot.slot())));
+            slots.forEach(slot -> indexes.put(slot.slot(), Libc.if_nametoindex(slot.slot())));
         } catch (LastErrorException e) {
             if (e.getErrorCode() == Libc.ENODEV) {
                 return false;

@@ -1,5 +1,6 @@
 package sfo.ops.volume;
 
+import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Claim;
@@ -44,4 +45,18 @@ public interface PrimaryRole {
 
     /** Called on the primary at a system shutdown, after the unmount. The volume keeps its role. */
     default void shutDown(String group, Volume volume, Call call) throws HostException {}
+
+    @FunctionalInterface
+    interface WhilePaused {
+        void run() throws HostException;
+    }
+
+    /**
+     * Ends a working link at once, unless the volume has another by now. The caller has made sure that the primary may write
+     * alone. The default leaves the link to its timeout.
+     *
+     * @param first runs before that, while this volume acknowledges no write
+     */
+    default void endLink(String group, Volume volume, String link, Optional<WhilePaused> first, Call call)
+            throws HostException {}
 }

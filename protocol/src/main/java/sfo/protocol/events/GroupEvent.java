@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.LeaseExtension;
 import sfo.protocol.model.ReplicaRecord;
 
 /** The journal events from which an appliance rebuilds its state of one group. */
@@ -25,6 +26,7 @@ import sfo.protocol.model.ReplicaRecord;
     @JsonSubTypes.Type(value = GroupEvent.Abstained.class, name = "abstained"),
     @JsonSubTypes.Type(value = GroupEvent.CaughtUp.class, name = "caught-up"),
     @JsonSubTypes.Type(value = GroupEvent.Leased.class, name = "leased"),
+    @JsonSubTypes.Type(value = GroupEvent.LeaseExtensions.class, name = "lease-extensions"),
     @JsonSubTypes.Type(value = GroupEvent.Overridden.class, name = "overridden"),
     @JsonSubTypes.Type(value = GroupEvent.OverrideSeen.class, name = "override-seen"),
     @JsonSubTypes.Type(value = GroupEvent.MirrorWanted.class, name = "mirror-wanted"),
@@ -80,6 +82,9 @@ public sealed interface GroupEvent extends StoredEvent {
 
     /** The owner of this claim passes frames only while a majority confirms it. {@link Claim#NONE} records an override of that. */
     record Leased(long ordinal, Claim claim, Instant at) implements GroupEvent {}
+
+    /** The extended leases that may still be running. Replaces any earlier list. */
+    record LeaseExtensions(long ordinal, List<LeaseExtension.Stored> running, Instant at) implements GroupEvent {}
 
     /** An operator forced the preceding claim or definition, despite the liveness report or without a majority. */
     record Overridden(long ordinal, String reason, Instant at) implements GroupEvent {}

@@ -51,6 +51,12 @@ public enum ReasonCode {
             "The device reports \"off\" for a responding peer",
             "Correct the settings; they name another machine",
             Weight.BLOCKS),
+    LEASE_EXTENDED(
+            Area.LIVENESS,
+            "The agent of the active appliance has stopped in order, and that appliance may serve without it for a minute",
+            "Start that agent, or wait for the time shown; use `--override` if that appliance is off",
+            Weight.BLOCKS,
+            Weight.WARNS),
     LEASE_UNKNOWN(
             Area.LIVENESS,
             "The active appliance never reported that the lease applies to its current claim",

@@ -51,6 +51,9 @@ public final class Timings {
     /** How long the giver waits before it considers a permit expired. */
     public static final Duration PERMIT_WAIT = Duration.ofSeconds(17);
 
+    /** How long the active appliance may serve after an orderly stop of its agent, if a majority has agreed. */
+    public static final Duration EXTENDED_LEASE = Duration.ofSeconds(60);
+
     private Timings() {}
 
     /** How long a voter waits for a lease to expire. The margin covers clock drift and the kernel's timer. */

@@ -12,6 +12,7 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Health;
+import sfo.protocol.model.LeaseExtension;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReplicaRecord;
@@ -37,6 +38,9 @@ public sealed interface GroupMessage extends PeerMessage {
      * @param autoStopped why the sender starts no more automatic failovers; or empty
      * @param replicas the record that the sender has stored; empty from an agent that stores none
      * @param health empty from an older agent, from a witness, and before the first probe
+     * @param extensions the extended leases that the sender has stored: its own as a request, another's as its consent
+     * @param endedExtensions the extended leases that the sender knows to have ended
+     * @param shuttingDown whether the sender is a standby whose system is shutting down
      */
     record Beat(
             String from,
@@ -55,13 +59,60 @@ public sealed interface GroupMessage extends PeerMessage {
             @JsonInclude(JsonInclude.Include.NON_EMPTY) String leavesFor,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) String autoStopped,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ReplicaRecord> replicas,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Health> health)
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Health> health,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<LeaseExtension> extensions,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<LeaseExtension> endedExtensions,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean shuttingDown)
             implements GroupMessage {
         public Beat {
+            extensions = Objects.requireNonNullElse(extensions, List.of());
+            endedExtensions = Objects.requireNonNullElse(endedExtensions, List.of());
             health = Objects.requireNonNullElse(health, Optional.empty());
             replicas = Objects.requireNonNullElse(replicas, Optional.empty());
             leavesFor = Objects.requireNonNullElse(leavesFor, "");
             autoStopped = Objects.requireNonNullElse(autoStopped, "");
+        }
+
+        /** With the fields of version 0.2.0. */
+        public Beat(
+                String from,
+                String group,
+                String boot,
+                long definitionVersion,
+                Claim claim,
+                boolean serving,
+                boolean standingBy,
+                List<MirrorState> mirrors,
+                List<String> connections,
+                String mark,
+                Map<String, String> heard,
+                boolean abstains,
+                boolean leased,
+                String leavesFor,
+                String autoStopped,
+                Optional<ReplicaRecord> replicas,
+                Optional<Health> health) {
+            this(
+                    from,
+                    group,
+                    boot,
+                    definitionVersion,
+                    claim,
+                    serving,
+                    standingBy,
+                    mirrors,
+                    connections,
+                    mark,
+                    heard,
+                    abstains,
+                    leased,
+                    leavesFor,
+                    autoStopped,
+                    replicas,
+                    health,
+                    List.of(),
+                    List.of(),
+                    false);
         }
 
         /** With the fields of version 0.1.0. */

@@ -12,6 +12,7 @@ import sfo.protocol.model.DrillSchedule;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Health;
+import sfo.protocol.model.LeaseExtension;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.OtherCopies;
 import sfo.protocol.model.ReplicaRecord;
@@ -88,6 +89,34 @@ final class StoredProtection {
                         900,
                         List.of(new Drill.Check("Start 1 SMB share", Drill.Outcome.FAILED, 120, "smbd exited")),
                         List.of("auto-services"))));
+        LeaseExtension extension = new LeaseExtension("a", "run:7");
+        all.put(
+                "group-event.lease-extensions",
+                new GroupEvent.LeaseExtensions(
+                        2, List.of(new LeaseExtension.Stored(extension, "boot-1", 9)), Stored.AT));
+        all.put(
+                "group-message.beat.stopping",
+                new GroupMessage.Beat(
+                        "b",
+                        "files",
+                        "boot-1",
+                        3,
+                        Stored.CLAIM,
+                        false,
+                        true,
+                        List.of(),
+                        List.of(),
+                        "m7",
+                        Map.of(),
+                        false,
+                        false,
+                        "",
+                        "",
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of(extension),
+                        List.of(new LeaseExtension("a", "earlier:5")),
+                        true));
         return all;
     }
 

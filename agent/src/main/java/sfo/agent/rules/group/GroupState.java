@@ -13,6 +13,7 @@ import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.LeaseExtension;
 import sfo.protocol.model.ReplicaRecord;
 
 /**
@@ -28,6 +29,7 @@ import sfo.protocol.model.ReplicaRecord;
  * @param abstained the start of the most recent period in which this appliance may have lost claims
  * @param abstains whether that period is still going on
  * @param leased the last claim whose appliance is known to pass frames only while its claim is confirmed
+ * @param extensions the extended leases that may still be running
  * @param overridden the operator's reason for claiming or changing the group by override, until it is acknowledged
  * @param unmirrored volumes for which an operator disabled mirroring while this appliance serves them
  * @param skipped resources that an operator wants left offline until the group moves
@@ -52,6 +54,7 @@ public record GroupState(
         Optional<Instant> abstained,
         boolean abstains,
         Claim leased,
+        List<LeaseExtension.Stored> extensions,
         Optional<String> overridden,
         Set<String> unmirrored,
         List<String> skipped,
@@ -74,6 +77,7 @@ public record GroupState(
             Optional.empty(),
             false,
             Claim.NONE,
+            List.of(),
             Optional.empty(),
             Set.of(),
             List.of(),
@@ -132,6 +136,8 @@ public record GroupState(
             next.abstains = false;
         } else if (event instanceof GroupEvent.Leased e) {
             next.leased = e.claim();
+        } else if (event instanceof GroupEvent.LeaseExtensions e) {
+            next.extensions = e.running();
         } else if (event instanceof GroupEvent.Overridden e) {
             next.overridden = Optional.of(e.reason());
         } else if (event instanceof GroupEvent.OverrideSeen) {
@@ -186,6 +192,7 @@ public record GroupState(
         private Optional<Instant> abstained;
         private boolean abstains;
         private Claim leased;
+        private List<LeaseExtension.Stored> extensions;
         private Optional<String> overridden;
         private Set<String> unmirrored;
         private List<String> skipped;
@@ -209,6 +216,7 @@ public record GroupState(
             abstained = from.abstained;
             abstains = from.abstains;
             leased = from.leased;
+            extensions = from.extensions;
             overridden = from.overridden;
             unmirrored = from.unmirrored;
             skipped = from.skipped;
@@ -239,6 +247,7 @@ public record GroupState(
                     abstained,
                     abstains,
                     leased,
+                    extensions,
                     overridden,
                     unmirrored,
                     skipped,

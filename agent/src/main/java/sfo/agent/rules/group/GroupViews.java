@@ -34,7 +34,7 @@ public final class GroupViews {
      * @param broken what is wrong with what is served
      * @param waiting what it waits for; empty if nothing
      * @param replicas the mirror states in the last heartbeat of each member that is heard
-     * @param notes why automatic failover would not run
+     * @param notes why automatic failover would not run, or a failover would have to wait
      * @param health the last report of this appliance, and of each member that is heard
      * @param abstaining the voters that are heard, but confirm nothing at present
      */

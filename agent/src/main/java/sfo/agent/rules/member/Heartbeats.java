@@ -67,6 +67,7 @@ final class Heartbeats {
         if (ownsClaim) {
             m.lease.onActiveHeard(from);
         }
+        m.extensions.onHeartbeat(beat);
         context.emit(new MemberEffect.PeerMirrors(from, beat.mirrors()));
         m.liveness.expectHeartbeat(from);
         if (previous.isEmpty()) {
@@ -86,6 +87,7 @@ final class Heartbeats {
         m.lease.renew();
         m.change.onHeartbeat();
         m.replicas.stopAnnounced();
+        m.stop.onHeartbeat(beat);
         m.standby.poll();
         m.failover.beginIfDue();
         m.resume.pollVote();
@@ -150,6 +152,7 @@ final class Heartbeats {
             return;
         }
         m.claims.recoverFrom(m.replicas.states());
+        m.extensions.onTick();
         m.lease.renew();
         if (!m.liveness.detectSilence()) {
             send(m); // Otherwise the stored event sends them.
@@ -224,6 +227,9 @@ final class Heartbeats {
                 m.preparation.destination(),
                 AutomaticFailover.stopReason(context.journal()),
                 Optional.of(context.journal().replicas()),
-                m.escalation.report());
+                m.escalation.report(),
+                m.extensions.announced(),
+                m.extensions.ended(),
+                m.stop.announcesShutdown());
     }
 }

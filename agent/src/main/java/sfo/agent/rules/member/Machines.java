@@ -21,6 +21,7 @@ import sfo.agent.rules.member.handover.HandoverGiver;
 import sfo.agent.rules.member.handover.HandoverPreparation;
 import sfo.agent.rules.member.handover.HandoverReceiver;
 import sfo.agent.rules.member.health.HealthMachine;
+import sfo.agent.rules.member.lease.Extensions;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
@@ -36,6 +37,7 @@ final class Machines {
     final LivenessMachine liveness;
     final LocalReplicas replicas;
     final ReplicaVote vote;
+    final Extensions extensions;
     final LeaseMachine lease;
     final HealthMachine health;
     final Claims claims;
@@ -54,6 +56,7 @@ final class Machines {
     final FailoverMachine failover;
     final Escalation escalation;
     final Forwarding forwarding;
+    final OrderlyStop stop;
 
     private final long definedAt;
 
@@ -64,7 +67,8 @@ final class Machines {
         liveness = new LivenessMachine(context, memory.liveness());
         replicas = new LocalReplicas(context, memory.replicas(), liveness);
         vote = new ReplicaVote(context, memory.vote(), liveness, replicas);
-        lease = new LeaseMachine(context, memory.lease(), liveness);
+        extensions = new Extensions(context, memory.extensions(), liveness);
+        lease = new LeaseMachine(context, memory.lease(), liveness, extensions);
         health = new HealthMachine(context, memory.health(), liveness, replicas);
         claims = new Claims(context, liveness, vote, lease);
         election = new ElectionMachine(context, memory.election(), liveness, lease, claims);
@@ -82,6 +86,7 @@ final class Machines {
         failover = new FailoverMachine(context, liveness, lease, claims, election, sagas, preflight, automatic);
         escalation = new Escalation(context, health, vote, lease, preparation, automatic);
         forwarding = new Forwarding(context, liveness);
+        stop = new OrderlyStop(context, liveness, replicas, vote, lease, health);
     }
 
     Memory memory() {
@@ -91,6 +96,7 @@ final class Machines {
                 replicas.memory(),
                 vote.memory(),
                 lease.memory(),
+                extensions.memory(),
                 health.memory(),
                 election.memory(),
                 resume.memory(),

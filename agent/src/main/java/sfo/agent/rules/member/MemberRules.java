@@ -73,6 +73,8 @@ public final class MemberRules {
             .on(Input.SagaEnded.class, (m, in) -> SagaOutcomes.onEnded(m, in.saga(), in.state()))
             .on(Input.SagaNeverOpened.class, (m, in) -> Recovery.onSagaNeverOpened(m, in.saga()))
             .on(Input.JournalRead.class, (m, in) -> Recovery.onJournalRead(m))
+            .on(Input.StopRequested.class, (m, in) -> m.stop.onRequested())
+            .on(Input.LeaseWritten.class, (m, in) -> m.extensions.onLeaseWritten(in.nanos()))
             .on(Input.Stopped.class, (m, in) -> Recovery.onStopped(m))
             .on(Input.EffectFailed.class, (m, in) -> Recovery.onEffectFailed(m, in.error()))
             .complete();
@@ -99,6 +101,7 @@ public final class MemberRules {
             m.sagas.supersededRelease().ifPresent(effects::add);
             effects.addAll(Heartbeats.toVoters(m));
         }
+        m.stop.poll();
         effects.addAll(m.context.effects());
         return new Decision(m.memory(), m.context.events(), List.copyOf(effects));
     }

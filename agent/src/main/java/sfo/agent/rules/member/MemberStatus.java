@@ -22,6 +22,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Health;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /** Describes a member's state for {@code sfo status}. */
@@ -41,7 +42,10 @@ public final class MemberStatus {
                 saga,
                 waitsFor(me, journal, memory, now.nanos()),
                 heartbeats.values().stream().collect(Collectors.toMap(Beat::from, Beat::mirrors)),
-                automaticFailover(me, journal, memory),
+                Stream.concat(
+                                automaticFailover(me, journal, memory).stream(),
+                                new Machines(me, journal, memory, now, (m, signal) -> {}).extensions.warning().stream())
+                        .toList(),
                 health(me, journal, memory, now),
                 heartbeats.values().stream()
                         .filter(Beat::abstains)
@@ -74,6 +78,12 @@ public final class MemberStatus {
                 && journal.openOperation().isEmpty()
                 && journal.definition().filter(GroupDefinition::gated).isPresent()
                 && memory.lease().isExpired(nanos)) {
+            if (journal.extensions().stream()
+                    .anyMatch(stored -> stored.extension().appliance().equals(me.self()))) {
+                return "for a majority of voters to renew the lease; clients are served for at most "
+                        + Timings.EXTENDED_LEASE.toSeconds() + " s after the previous agent stopped; "
+                        + VoteRules.withoutMajority(me.group());
+            }
             return "paused: the lease has expired, and the failover interfaces pass no traffic until a majority of voters renews it; "
                     + VoteRules.withoutMajority(me.group());
         }

@@ -6,6 +6,7 @@ import sfo.agent.rules.member.election.ElectionMemory;
 import sfo.agent.rules.member.handover.GiverMemory;
 import sfo.agent.rules.member.handover.ReceiverMemory;
 import sfo.agent.rules.member.health.HealthMemory;
+import sfo.agent.rules.member.lease.ExtensionMemory;
 import sfo.agent.rules.member.lease.LeaseMemory;
 import sfo.agent.rules.member.liveness.LivenessMemory;
 import sfo.agent.rules.member.replication.ReplicaMemory;
@@ -22,6 +23,7 @@ public record Memory(
         ReplicaMemory replicas,
         VoteMemory vote,
         LeaseMemory lease,
+        ExtensionMemory extensions,
         HealthMemory health,
         ElectionMemory election,
         ResumeMemory resume,
@@ -36,6 +38,7 @@ public record Memory(
                 ReplicaMemory.EMPTY,
                 VoteMemory.EMPTY,
                 LeaseMemory.fresh(nanos),
+                ExtensionMemory.EMPTY,
                 HealthMemory.fresh(nanos),
                 ElectionMemory.EMPTY,
                 ResumeMemory.fresh(nanos),

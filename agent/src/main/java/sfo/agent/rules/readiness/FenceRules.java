@@ -10,8 +10,8 @@ import sfo.protocol.model.ReasonCode;
 
 /** Decides which objections to a failover fencing removes, and what a fence device's report proves. */
 public final class FenceRules {
-    static final Predicate<Reason> DOUBTS =
-            ReasonCode.anyOf(ReasonCode.DEATH_UNPROVED, ReasonCode.LEASE_UNKNOWN, ReasonCode.DISK_UNGUARDED);
+    static final Predicate<Reason> DOUBTS = ReasonCode.anyOf(
+            ReasonCode.DEATH_UNPROVED, ReasonCode.LEASE_UNKNOWN, ReasonCode.LEASE_EXTENDED, ReasonCode.DISK_UNGUARDED);
     private static final Predicate<Reason> LIFE = ReasonCode.anyOf(ReasonCode.PEER_ALIVE, ReasonCode.ADDRESS_ANSWERS);
 
     private FenceRules() {}

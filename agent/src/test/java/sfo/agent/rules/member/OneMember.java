@@ -19,6 +19,7 @@ import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.member.core.Stopping;
 import sfo.agent.rules.member.failover.FailoverState;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.saga.AdjustResult;
@@ -52,6 +53,8 @@ public final class OneMember {
     public Memory memory = Memory.fresh(0);
     /** Monotonic time, and wall-clock time since noon. */
     public long millis;
+
+    public Stopping stopping = Stopping.NOTHING;
 
     private Duration off = Duration.ZERO;
     /** The last response from each appliance on channels other than heartbeats. */
@@ -135,7 +138,8 @@ public final class OneMember {
         Map<String, PeerResponse> signs = new HashMap<>();
         seen.forEach((from, at) -> signs.put(
                 from, new PeerResponse(at, Duration.between(Sample.NOON, at).toNanos())));
-        last = MemberRules.on(me, state, memory, new Moment(wall(), millis * 1_000_000, moment, signs), input);
+        last = MemberRules.on(
+                me, state, memory, new Moment(wall(), millis * 1_000_000, moment, signs, true, stopping), input);
         memory = last.memory();
         last.events().forEach(event -> state = state.apply(event));
         return this;

@@ -1,11 +1,16 @@
 package sfo.ops.volume.drbd;
 
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Suspension;
 import sfo.ops.volume.DeviceUsers;
+import sfo.ops.volume.Mirror;
+import sfo.ops.volume.PrimaryRole;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.MirrorState;
@@ -21,6 +26,8 @@ import sfo.protocol.model.Volume;
  */
 final class DrbdHold {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdHold.class);
+
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
 
     private final DrbdVolume side;
     /** Whether writes are to be held; empty until the agent has set it. */
@@ -133,6 +140,36 @@ final class DrbdHold {
         thaw(volume, now.get(), call);
         side.file.save(side.file.need().linked("", "", Optional.empty()));
         set(volume, false, call);
+    }
+
+    /** See {@link Mirror#endLink}. Without the hold, the disconnect freezes nothing. */
+    void endLink(String link, Optional<PrimaryRole.WhilePaused> first, Call call) throws HostException {
+        MirrorRecord record = side.file.need();
+        Volume volume = record.volume();
+        if (!record.session().equals(link)
+                || side.status(volume, call)
+                        .filter(now -> now.isPrimary() && now.isConsistent() && now.isConnected())
+                        .isEmpty()) {
+            return;
+        }
+        set(volume, false, call);
+        if (first.isEmpty()) {
+            disconnect(record, call);
+            return;
+        }
+        String resource = DrbdVolume.resource(volume);
+        var pause = new Suspension.Commands(
+                List.of("drbdadm", "suspend-io", resource), List.of("drbdadm", "resume-io", resource), LONGEST_PAUSE);
+        side.suspension("paused").during(pause, call, () -> {
+            first.get().run();
+            disconnect(record, call);
+            return volume;
+        });
+    }
+
+    private void disconnect(MirrorRecord record, Call call) throws HostException {
+        side.file.save(record.in(Sync.SOLO, RecordStamps.now()).linked("", "", Optional.empty()));
+        side.adminReplica(record.volume(), call, "disconnect");
     }
 
     /** Thaws a primary that nothing has open, so that no write is waiting. */

@@ -116,6 +116,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             Volume volume = side.file.need().volume();
             if (side.backing(volume).isPresent()) {
                 side.freeze().recover();
+                side.suspension("paused").recover();
                 side.publish(volume);
                 side.layer(volume).recover(Call.within(INSPECT_TIMEOUT));
             }
@@ -600,14 +601,23 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 side.adminReplica(volume, call, "disconnect");
             }
         }
-        while (!endLink(side, volume, call)) {
+        while (!forgetLink(side, volume, call)) {
             call.check("waiting for the vote on the replica of volume " + volume.name());
             RunFiles.pause(Duration.ofMillis(100));
         }
     }
 
+    @Override
+    public void endLink(String group, Volume volume, String link, Optional<WhilePaused> first, Call call)
+            throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            side.hold.endLink(link, first, call);
+        }
+    }
+
     /** Returns false while the writes are held. */
-    private static boolean endLink(DrbdVolume side, Volume volume, Call call) throws HostException {
+    private static boolean forgetLink(DrbdVolume side, Volume volume, Call call) throws HostException {
         synchronized (side) {
             if (side.hold.isArmed()
                     && side.status(volume, call).filter(DrbdStatus::frozen).isPresent()) {

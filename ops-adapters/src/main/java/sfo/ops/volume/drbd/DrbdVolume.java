@@ -127,7 +127,7 @@ final class DrbdVolume {
         return suspension("frozen");
     }
 
-    private Suspension suspension(String suffix) throws HostException {
+    Suspension suspension(String suffix) throws HostException {
         return new Suspension(exec, files().run().resolve(file.group + "." + file.volume + "." + suffix));
     }
 

@@ -7,6 +7,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.network.Namespace;
 import sfo.ops.network.PathMtu;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.PrimaryRole;
 import sfo.ops.volume.qemu.link.RetryPause;
 import sfo.ops.volume.state.Claims;
 import sfo.ops.volume.state.MirrorRecord;
@@ -195,6 +196,32 @@ final class Primary {
         }
         side.jobs.endJobs(call);
         side.core.dropRemote(call);
+    }
+
+    /** See {@link Mirror#endLink}. */
+    static void endLink(
+            QemuMirror mirror, QemuVolume side, String link, Optional<PrimaryRole.WhilePaused> first, Call call)
+            throws HostException {
+        side.examine(call);
+        MirrorRecord record = side.needRecord();
+        if (record.role() != Role.PRIMARY || !record.session().equals(link) || record.sync() == Sync.SOLO) {
+            return;
+        }
+        Optional<Target> paused = side.replicatesTo().filter(any -> first.isPresent());
+        if (paused.isPresent()) {
+            mirror.instant().cut(side, paused.get());
+        }
+        if (first.isPresent()) {
+            first.get().run();
+        }
+        if (paused.isPresent() || side.vote.isLost()) {
+            side.vote.onLink(true);
+            side.save(record.in(Sync.SOLO, RecordStamps.now()));
+            side.endLink(call);
+        } else {
+            disconnect(side, call);
+        }
+        side.vote.release();
     }
 
     /** A held link that breaks now would keep the last flush waiting for ever. */

@@ -499,6 +499,12 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     }
 
     @Override
+    public void endLink(String group, Volume volume, String link, Optional<WhilePaused> first, Call call)
+            throws HostException {
+        with(group, volume.name(), side -> Primary.endLink(this, side, link, first, call));
+    }
+
+    @Override
     public void disconnectUnused(String group, Volume volume, Call call) throws HostException {
         with(group, volume.name(), side -> Primary.disconnect(side, call));
     }

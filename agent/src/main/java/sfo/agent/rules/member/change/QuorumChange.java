@@ -116,6 +116,7 @@ final class QuorumChange {
                 && context.definition().former().isPresent()
                 && context.isActive()
                 && !context.journal().abstains()
+                && !lease.extensions().mayBeInEffect()
                 && context.journal().openOperation().isEmpty()
                 && (operation.isEmpty() || operation.isIn(ChangeState.Settling.class))
                 && GroupRules.isMajority(context.definition(), informed())

@@ -108,6 +108,12 @@ public sealed interface Input {
     /** Sent after a start, and after a failed write to the journal, which may have lost the last decision. */
     record JournalRead() implements Input {}
 
+    /** {@link Moment#stopping} has changed. {@link MemberEffect.ReadyToStop} follows, unless a peer falls silent. */
+    record StopRequested() implements Input {}
+
+    /** The kernel has the time of a {@link MemberEffect.PassUntil}. Needed only while a lease is extended. */
+    record LeaseWritten(long nanos) implements Input {}
+
     /** The actor system is stopping. */
     record Stopped() implements Input {}
 

@@ -104,6 +104,9 @@ public sealed interface MemberEffect {
      */
     record ReleaseWrites(Volume volume, String link, boolean discardable) implements MemberEffect {}
 
+    /** Ends these links at one point in time, without holding writes for the vote. */
+    record EndLinks(List<Link> links) implements MemberEffect {}
+
     /** {@link Input.Wake} follows after this time, unless another of these replaces it. */
     record WakeIn(long millis) implements MemberEffect {}
 
@@ -118,6 +121,9 @@ public sealed interface MemberEffect {
 
     /** Lets the group's interfaces pass traffic until this time on the monotonic clock (ADR 0007). */
     record PassUntil(GroupDefinition group, long nanos) implements MemberEffect {}
+
+    /** There is nothing more to arrange with the peers before the agent stops. */
+    record ReadyToStop() implements MemberEffect {}
 
     /** Logs a warning. */
     record Warn(String text) implements MemberEffect {}

@@ -13,8 +13,17 @@ import sfo.agent.rules.readiness.PeerResponse;
  * @param seen by appliance, when it last responded on a channel other than the groups' heartbeats
  * @param storable whether events can be written to disk; if not, optional events are skipped
  */
-public record Moment(Instant wall, long nanos, String id, Map<String, PeerResponse> seen, boolean storable) {
+public record Moment(
+        Instant wall, long nanos, String id, Map<String, PeerResponse> seen, boolean storable, Stopping stopping) {
+    public Moment(Instant wall, long nanos, String id, Map<String, PeerResponse> seen, boolean storable) {
+        this(wall, nanos, id, seen, storable, Stopping.NOTHING);
+    }
+
     public Moment(Instant wall, long nanos, String id, Map<String, PeerResponse> seen) {
         this(wall, nanos, id, seen, true);
+    }
+
+    public boolean isShuttingDown() {
+        return stopping == Stopping.SYSTEM;
     }
 }

@@ -5,7 +5,6 @@ import java.util.List;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.lease.LeaseMachine;
-import sfo.agent.rules.member.lease.LeaseState;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.protocol.events.GroupEvent;
@@ -40,7 +39,7 @@ public final class Claims {
 
     /** Stores a claim that this appliance has made or was permitted. */
     public void store(Claim claim, String why) {
-        vote.onClaim(claim, lease.state() == LeaseState.EXPIRED, lease.expiryWait());
+        vote.onClaim(claim, lease.isIsolated(), lease.expiryWait());
         context.store((n, at) -> new GroupEvent.ClaimKnown(n, claim, why, at));
         liveness.expectHeartbeat(claim.appliance()); // The owner may fail before its first heartbeat.
     }

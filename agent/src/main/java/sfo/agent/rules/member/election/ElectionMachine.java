@@ -89,6 +89,9 @@ public final class ElectionMachine {
         if (!context.ownsClaim() && lease.delaysVote(proposal.from())) {
             return Vote.ACTIVE_MAY_SERVE;
         }
+        if (!lease.extensions().delay(proposal.from()).isZero()) {
+            return Vote.LEASE_EXTENDED;
+        }
         // 7. The claim is above every other claim that the voter knows.
         boolean highest =
                 proposal.claim().outranks(context.claim()) || proposal.claim().equals(context.claim());
@@ -135,7 +138,14 @@ public final class ElectionMachine {
                         proposal.claim(),
                         conceal ? Claim.NONE : context.claim(),
                         Optional.of(context.journal().replicas()).filter(record -> !record.isNone()),
-                        vote.refusal()));
+                        vote.refusal()
+                                + (vote == Vote.LEASE_EXTENDED
+                                        ? " ("
+                                                + (lease.extensions()
+                                                                .delay(proposal.from())
+                                                                .toSeconds()
+                                                        + 1) + " s left)"
+                                        : "")));
         if (vote != Vote.GRANTED) {
             logRefusal(proposal, vote);
         }

@@ -9,6 +9,7 @@ public enum Vote {
     OTHER_DEFINITION("it has another version of the group's definition"),
     STALE("the request was delayed, or the candidate does not receive its heartbeats"),
     ACTIVE_MAY_SERVE("it has recently heard from the active appliance"),
+    LEASE_EXTENDED("the active appliance extended its lease before its agent stopped"),
     OUTRANKED("it knows a claim of the same or a higher generation"),
     REPLICA_OUTDATED("it has recorded the candidate's replicas as outdated");
 

@@ -50,7 +50,7 @@ public final class AutomaticFailover {
     /** Each member that could take over waits this much longer than the one before it. */
     private static final Duration STAGGER = Duration.ofSeconds(4);
 
-    /** An appliance that responds without its agent has this long after its lease has expired, enough for an upgrade. */
+    /** An appliance that responds without its agent has this long after its lease has expired, enough to restart a crashed agent. */
     private static final Duration AGENT_GRACE = Duration.ofSeconds(25);
     /** A second automatic failover within this time is the last. */
     private static final Duration REPEAT_WINDOW = Duration.ofHours(1);
@@ -60,6 +60,7 @@ public final class AutomaticFailover {
             ReasonCode.PEER_ALIVE,
             ReasonCode.ADDRESS_ANSWERS,
             ReasonCode.DEATH_UNPROVED,
+            ReasonCode.LEASE_EXTENDED,
             ReasonCode.NO_MAJORITY,
             ReasonCode.DESTINATION_SILENT,
             ReasonCode.DESTINATION_BUSY);
@@ -189,6 +190,7 @@ public final class AutomaticFailover {
         return operation.isEmpty()
                 && context.servesNothing()
                 && context.now().storable()
+                && !context.now().isShuttingDown()
                 && context.otherMembers().contains(active)
                 && journal.autoStopped().isEmpty()
                 && journal.conflict().isEmpty()
@@ -197,7 +199,9 @@ public final class AutomaticFailover {
                 && replicas.replicated().count() == group.mirroredVolumes().size()
                 && ProtectionRules.againstAutoFailover(group).isEmpty()
                 && VoteRules.restrainsDrbd(group, journal.replicas())
-                && (LeaseRules.binds(group) || context.me().fenceAgent(active).isPresent());
+                && ((LeaseRules.binds(group)
+                                && lease.extensions().delay(context.self()).isZero())
+                        || context.me().fenceAgent(active).isPresent());
     }
 
     private List<String> successors(String active) {

@@ -275,6 +275,7 @@ public final class FailoverMachine {
         operation.enterAndWait(new FailoverState.Fencing(assessment));
         operation.showRunning("fence", "Power off " + from + " with " + fenceAgent(from), "");
         context.warn("failover of group " + context.group() + ": powering off " + from + " with " + fenceAgent(from));
+        lease.extensions().onFencing(from);
         context.emit(new MemberEffect.Fence(operation.get().requestId(), from));
     }
 
@@ -306,6 +307,9 @@ public final class FailoverMachine {
 
     private void awaitLease(FailoverState.Takeover takeover) {
         Assessment assessment = takeover.assessment();
+        if (isPoweredOff()) {
+            lease.extensions().onPoweredOff();
+        }
         Duration remaining = isPoweredOff() || isOverridden() ? Duration.ZERO : lease.remaining();
         if (preflight.isClaimedByAnother(assessment.from())) {
             yieldTo(context.claim()); // The new owner's lease is being renewed.

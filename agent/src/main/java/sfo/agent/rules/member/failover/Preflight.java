@@ -97,6 +97,11 @@ public final class Preflight {
                     "cannot fail over " + group + ": " + self + " already holds the claim but is not serving the group",
                     heldHere());
         }
+        if (context.now().isShuttingDown()) {
+            return refused(
+                    "cannot fail over " + group + " to " + self,
+                    ReasonCode.DESTINATION_BUSY.blocks(self + " is shutting down", "try again after it has booted"));
+        }
         if (!context.otherMembers().contains(from)) {
             return Optional.of(Answer.of(
                     ExitCode.USAGE,
@@ -165,6 +170,7 @@ public final class Preflight {
         List<Reason> all = new ArrayList<>(SpareRules.with(spare(assessment.group(), from), found));
         if (needsLease) {
             lease.unreliable().ifPresent(all::add);
+            lease.extensions().refusal().ifPresent(all::add);
         }
         if (liveness.heartbeat(from).isEmpty()) {
             all.replaceAll(reason -> ReasonCode.PEER_ALIVE.isOf(reason)

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
@@ -30,9 +31,11 @@ public final class LeaseMachine {
 
     private final DecisionContext context;
     private final LivenessMachine liveness;
+    private final Extensions extensions;
     private LeaseMemory memory;
 
-    public LeaseMachine(DecisionContext context, LeaseMemory memory, LivenessMachine liveness) {
+    public LeaseMachine(DecisionContext context, LeaseMemory memory, LivenessMachine liveness, Extensions extensions) {
+        this.extensions = extensions;
         this.context = context;
         this.memory = memory;
         this.liveness = liveness;
@@ -40,6 +43,10 @@ public final class LeaseMachine {
 
     public LeaseMemory memory() {
         return memory;
+    }
+
+    public Extensions extensions() {
+        return extensions;
     }
 
     // The owner of the claim
@@ -71,12 +78,36 @@ public final class LeaseMachine {
         }
         OptionalLong confirmedAt = confirmedAt();
         if (confirmedAt.isPresent()) {
-            bind();
+            if (!extensions.mayBeInEffect()) {
+                bind(); // An unbound appliance has extended its lease without the voters.
+            }
             permitUntil(context.now().nanos());
             extendFrom(confirmedAt.getAsLong());
         } else if (alone) {
             extendFrom(context.now().nanos());
         }
+        extensions.grantedUntil(state() == LeaseState.UNBOUND).ifPresent(this::extendTo);
+    }
+
+    /** Asks for a lease that outlasts a restart of the agent. The voters must not be changing. */
+    public void requestExtension() {
+        if ((state() == LeaseState.BOUND || state() == LeaseState.UNBOUND)
+                && context.isActive()
+                && context.journal().openOperation().isEmpty()
+                && context.journal().conflict().isEmpty()
+                && context.definition().former().isEmpty()
+                && expiryWait().compareTo(Timings.EXTENDED_LEASE) < 0) {
+            extensions.request();
+        }
+    }
+
+    public boolean awaitsExtension() {
+        return extensions.isPending(state() == LeaseState.UNBOUND);
+    }
+
+    /** Whether no client can reach this appliance, which owns the claim. */
+    public boolean isIsolated() {
+        return state() == LeaseState.EXPIRED && !extensions.mayBeInEffect();
     }
 
     /**
@@ -90,9 +121,12 @@ public final class LeaseMachine {
     }
 
     private void extendFrom(long start) {
-        long until = start
+        extendTo(start
                 + LeaseRules.lasts(LeaseRules.shortest(context.definition()).orElseThrow())
-                        .toNanos();
+                        .toNanos());
+    }
+
+    private void extendTo(long until) {
         if (until - memory.passUntil() > LEAST_EXTENSION.toNanos() && !context.isPast(until)) {
             passUntil(until);
             context.emit(new MemberEffect.PassUntil(context.definition(), until));
@@ -223,8 +257,9 @@ public final class LeaseMachine {
 
     /** The time until every lease that this appliance may have renewed has expired. */
     public Duration remaining() {
-        return memory.activeHeardAt().values().stream()
-                .map(this::remaining)
+        return Stream.concat(
+                        memory.activeHeardAt().values().stream().map(this::remaining),
+                        Stream.of(extensions.delay(context.self())))
                 .max(Comparator.naturalOrder())
                 .orElse(Duration.ZERO);
     }
@@ -239,6 +274,7 @@ public final class LeaseMachine {
         return context.ownsClaim()
                 || longest().isEmpty()
                 || (context.servesNothing()
+                        && extensions.delay(active).isZero()
                         && memory.activeHeardAt().entrySet().stream()
                                 .filter(heard ->
                                         !List.of(LeaseMemory.UNKNOWN, active).contains(heard.getKey()))
@@ -258,6 +294,7 @@ public final class LeaseMachine {
         long wait = expiryWait().plus(longer).toNanos();
         return LeaseRules.binds(context.definition())
                 && LeaseRules.isBound(context.journal())
+                && extensions.delay(context.self()).isZero()
                 && VoteRules.restrainsDrbd(
                         context.definition(), context.journal().replicas())
                 && memory.activeHeardAt().values().stream().allMatch(heard -> context.isPast(heard + wait))

@@ -68,7 +68,9 @@ public final class LocalReplicas {
 
     /** The vote needs no times, so under it any proof that the active appliance is down can be used. */
     public boolean isProofUsable(Instant probedAt) {
-        return context.journal().replicas().enforced() || areLossTimesTrustworthy(probedAt);
+        // The primary does not pause before it continues without a standby that is shutting down.
+        return context.journal().replicas().enforced()
+                || (areLossTimesTrustworthy(probedAt) && !context.now().isShuttingDown());
     }
 
     /** Returns whether a replica has just lost its primary. */

@@ -2,6 +2,7 @@ package sfo.agent.rules.member.replication;
 
 import java.util.List;
 import java.util.Optional;
+import sfo.agent.rules.member.core.Link;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
@@ -25,6 +26,9 @@ public sealed interface MirrorInput {
 
     /** The writes that are held for this link may complete. */
     record Release(Volume volume, String link, boolean discardable) implements MirrorInput {}
+
+    /** The standby is shutting down, and the primary may write alone. */
+    record EndLinks(List<Link> links) implements MirrorInput {}
 
     /** A local mirror may have changed. */
     record Changed() implements MirrorInput {}

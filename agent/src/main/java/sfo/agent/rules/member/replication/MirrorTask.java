@@ -1,7 +1,9 @@
 package sfo.agent.rules.member.replication;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import sfo.agent.rules.member.core.Link;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
@@ -77,6 +79,14 @@ public sealed interface MirrorTask {
     record Drop(Volume volume, String link) implements MirrorTask {
         public boolean appliesTo(MirrorState state) {
             return state.link().equals(link) && state.sync() != Sync.SOLO;
+        }
+    }
+
+    /** Ends the links of several volumes at one point in time. */
+    record EndLinks(List<Link> links) implements MirrorTask {
+        @Override
+        public Volume volume() {
+            return links.get(0).volume();
         }
     }
 

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.VoterRules;
 import sfo.agent.rules.member.core.DecisionContext;
@@ -207,6 +208,15 @@ public final class ReplicaVote {
         }
     }
 
+    /** Outdates the replicas, and never names the standby again on these links. */
+    public void giveUp(List<MirrorState> primaries) {
+        memory = new VoteMemory(
+                Stream.concat(memory.releasing().stream(), primaries.stream().map(MirrorState::link))
+                        .collect(Collectors.toUnmodifiableSet()),
+                memory.superseded());
+        outdate();
+    }
+
     /** The operator vouches that no other appliance takes the group over. */
     public void override(String reason) {
         if (!mayWriteAlone()) {
@@ -255,7 +265,9 @@ public final class ReplicaVote {
 
     /** Ends the links that can never be recorded as current. The resync that follows makes them again. */
     public void onTick() {
-        if (context.isActive() && context.journal().openOperation().isEmpty() && mayWriteAlone()) {
+        // The links to a standby that is shutting down end together instead.
+        boolean leaving = liveness.heartbeats().stream().anyMatch(Beat::shuttingDown);
+        if (context.isActive() && context.journal().openOperation().isEmpty() && mayWriteAlone() && !leaving) {
             primaries().stream()
                     .filter(mirror -> mirror.sync() == Sync.REPLICATING)
                     .filter(mirror -> mirror.has(Hold.STALE) || (mirror.has(Hold.ON) && !isProtected(mirror)))

@@ -49,6 +49,7 @@ public final class ReplicationMachine {
             .on(
                     MirrorInput.Release.class,
                     (m, in) -> m.run(new MirrorTask.Release(in.volume(), in.link(), in.discardable())))
+            .on(MirrorInput.EndLinks.class, (m, in) -> m.run(new MirrorTask.EndLinks(in.links())))
             .on(MirrorInput.Changed.class, (m, in) -> m.read())
             .on(MirrorInput.StatesRead.class, ReplicationMachine::onStatesRead)
             .on(MirrorInput.ReadFailed.class, (m, in) -> m.onReadFailed(in.error()))
@@ -243,6 +244,8 @@ public final class ReplicationMachine {
     private void onOpenTarget(MirrorMessage.OpenTarget request) {
         if (assignment.isEmpty()) {
             refuse(request, "group " + group + " is not known yet on " + self);
+        } else if (assignment.get().shuttingDown()) {
+            refuse(request, self + " is shutting down");
         } else if (!isStandbyUnder(request.claim())) {
             refuse(
                     request,

@@ -8,6 +8,7 @@ import sfo.agent.rules.member.OneMember;
 import sfo.agent.rules.member.Voting;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.lease.Extensions;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
@@ -32,7 +33,8 @@ class ElectionMachineTest {
         DecisionContext context = new DecisionContext(
                 voter.me, voter.state, voter.memory.operation(), Voting.at(voter.millis), signal -> {});
         LivenessMachine liveness = new LivenessMachine(context, voter.memory.liveness());
-        LeaseMachine lease = new LeaseMachine(context, voter.memory.lease(), liveness);
+        LeaseMachine lease = new LeaseMachine(
+                context, voter.memory.lease(), liveness, new Extensions(context, voter.memory.extensions(), liveness));
         ReplicaVote vote = new ReplicaVote(
                 context, VoteMemory.EMPTY, liveness, new LocalReplicas(context, ReplicaMemory.EMPTY, liveness));
         return new ElectionMachine(

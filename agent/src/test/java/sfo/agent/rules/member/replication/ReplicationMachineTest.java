@@ -34,7 +34,7 @@ class ReplicationMachineTest {
         Agent(String self, Role role, Sync sync, String... unmirrored) {
             this.self = self;
             on(new MirrorInput.Assigned(Optional.of(
-                    new Assignment(GROUP, CLAIM, self.equals("a"), Set.of(unmirrored), ReplicaRecord.NONE))));
+                    new Assignment(GROUP, CLAIM, self.equals("a"), Set.of(unmirrored), ReplicaRecord.NONE, false))));
             reads(role, sync);
         }
 
@@ -201,7 +201,7 @@ class ReplicationMachineTest {
         Claim returned = Sample.claim(4, "a");
         Agent b = new Agent("b", Role.SECONDARY, Sync.INCONSISTENT)
                 .on(new MirrorInput.Assigned(
-                        Optional.of(new Assignment(GROUP, returned, false, Set.of(), ReplicaRecord.NONE))));
+                        Optional.of(new Assignment(GROUP, returned, false, Set.of(), ReplicaRecord.NONE, false))));
         assertThat(b.receives(new MirrorMessage.Synced("a", "files", TANK, returned, "link"))
                         .tasks())
                 .containsExactly(new MirrorTask.Confirm(TANK, CLAIM, "link"));

@@ -1,0 +1,115 @@
+package sfo.agent.rules.member;
+
+import java.util.List;
+import java.util.Optional;
+import sfo.agent.rules.member.core.DecisionContext;
+import sfo.agent.rules.member.core.Link;
+import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Signal;
+import sfo.agent.rules.member.core.Stopping;
+import sfo.agent.rules.member.health.HealthMachine;
+import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.replication.LocalReplicas;
+import sfo.agent.rules.member.replication.ReplicaVote;
+import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.GroupMessage.Beat;
+
+/**
+ * Keeps an orderly stop from pausing clients (I5). An active agent first extends its lease. A standby whose system shuts down
+ * first has the active appliance end the mirror links, so that no write waits for their timeout.
+ */
+record OrderlyStop(
+        DecisionContext context,
+        LivenessMachine liveness,
+        LocalReplicas replicas,
+        ReplicaVote vote,
+        LeaseMachine lease,
+        HealthMachine health) {
+    // The appliance that stops
+
+    void onRequested() {
+        // An extension delays a failover, so it is only for an appliance that can go on serving.
+        if (context.now().stopping() == Stopping.AGENT && health.failedVolumes().isEmpty()) {
+            lease.requestExtension();
+        } else if (announcesShutdown()) {
+            context.emit(new MemberEffect.PublishStanding());
+            context.raise(new Signal.HeartbeatDue());
+        }
+    }
+
+    boolean announcesShutdown() {
+        return context.now().isShuttingDown()
+                && context.exists()
+                && context.servesNothing()
+                && context.operation().isEmpty();
+    }
+
+    /** Called at the end of every decision. */
+    void poll() {
+        if (context.now().stopping() != Stopping.NOTHING && !lease.awaitsExtension() && !awaitsEndOfLinks()) {
+            context.emit(new MemberEffect.ReadyToStop());
+        }
+    }
+
+    private boolean awaitsEndOfLinks() {
+        return context.now().isShuttingDown()
+                && context.exists()
+                && liveness.heartbeat(context.claim().appliance())
+                        .filter(owner -> isStandbyOf(owner.from(), context.self())
+                                && owner.mirrors().stream().anyMatch(this::wouldStall))
+                        .isPresent();
+    }
+
+    private boolean isStandbyOf(String active, String member) {
+        return context.definition().standbyOf(active).equals(Optional.of(member));
+    }
+
+    /** Under the policy BLOCK, writes are meant to wait. */
+    private boolean wouldStall(MirrorState mirror) {
+        return mirror.role() == MirrorState.Role.PRIMARY
+                && (mirror.sync() == MirrorState.Sync.REPLICATING || mirror.sync() == MirrorState.Sync.SYNCING)
+                && context.definition()
+                        .volume(mirror.volume())
+                        .filter(volume -> volume.kind().hasReplica()
+                                && !volume.bySnapshots()
+                                && !volume.mirrorsAsynchronously()
+                                && volume.onLinkLoss() == Volume.LinkLoss.SOLO)
+                        .isPresent();
+    }
+
+    // The active appliance
+
+    /** The vote takes place while the links still carry the writes. A primary with a failed disk keeps its replica. */
+    void onHeartbeat(Beat beat) {
+        if (!beat.shuttingDown()
+                || !liveness.isFresh(beat)
+                || !context.isActive()
+                || !context.operation().isIdle()
+                || !isStandbyOf(context.self(), beat.from())
+                || !health.failedVolumes().isEmpty()) {
+            return;
+        }
+        List<MirrorState> mirrors =
+                replicas.states().stream().filter(this::wouldStall).toList();
+        if (mirrors.isEmpty() || !mirrors.stream().allMatch(mirror -> isKnownTo(beat, mirror))) {
+            return;
+        }
+        vote.giveUp(mirrors);
+        if (vote.mayWriteAlone()) {
+            context.emit(new MemberEffect.EndLinks(mirrors.stream()
+                    .map(mirror -> new Link(
+                            context.definition().volume(mirror.volume()).orElseThrow(), mirror.link()))
+                    .toList()));
+        }
+    }
+
+    /** A delayed heartbeat must not end a link that the standby has come to trust since its boot (I4). */
+    private static boolean isKnownTo(Beat standby, MirrorState primary) {
+        return primary.sync() == MirrorState.Sync.SYNCING
+                || standby.mirrors().stream()
+                        .anyMatch(replica -> replica.volume().equals(primary.volume())
+                                && replica.link().equals(primary.link()));
+    }
+}

@@ -1,0 +1,13 @@
+package sfo.agent.rules.member.lease;
+
+import java.util.List;
+import sfo.protocol.model.LeaseExtension;
+
+/**
+ * @param written whether the kernel has this agent's extended lease
+ * @param beforeFence the extensions that an appliance had when its fencing began
+ * @param fenced the extensions that ended because their appliance was powered off
+ */
+public record ExtensionMemory(boolean written, List<LeaseExtension> beforeFence, List<LeaseExtension> fenced) {
+    public static final ExtensionMemory EMPTY = new ExtensionMemory(false, List.of(), List.of());
+}

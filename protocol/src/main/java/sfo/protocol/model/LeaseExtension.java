@@ -1,0 +1,15 @@
+package sfo.protocol.model;
+
+/**
+ * One request of an active appliance to keep serving for {@link Timings#EXTENDED_LEASE} while its agent is stopped.
+ *
+ * @param id never used twice
+ */
+public record LeaseExtension(String appliance, String id) {
+    /**
+     * An extension as one voter has stored it.
+     *
+     * @param since by that voter's monotonic clock, which is valid only within {@code boot}
+     */
+    public record Stored(LeaseExtension extension, String boot, long since) {}
+}
