@@ -106,7 +106,7 @@ final class QemuHealth implements VolumeHealth {
     }
 
     /** Records the failed requests, except those with a visible cause, whose own fault ends with that cause. */
-    private void collectErrors(Call call) throws HostException {
+    void collectErrors(Call call) throws HostException {
         MirrorRecord record = side.needRecord();
         boolean byKernel = record.role() == Role.PRIMARY && !side.front.daemon.running() && side.front.running();
         List<FailedRequests.Request> failed = side.failedRequests.take(

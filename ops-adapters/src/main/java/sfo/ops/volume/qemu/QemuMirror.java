@@ -86,6 +86,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         this.renewal = new KeyRenewal(this);
         sides.afterProbe(QemuVolume::updateErrorHold);
         sides.afterProbe(QemuHealth::endRepeatedRead);
+        sides.afterProbe(this::recordHeldError);
         sides.afterProbe(renewal::apply);
         sides.afterProbe(this::watchOlderCopy);
         sides.afterProbe(this::protectBacking);
@@ -234,6 +235,13 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     OlderCopy older(QemuVolume side, Volume volume) {
         return new OlderCopy(exec, side, backing(side.group, volume), keptFolder(side.group, volume));
+    }
+
+    /** The probe has emptied the daemon's log, and a held request causes no further error for the next agent to find. */
+    private void recordHeldError(QemuVolume side) throws HostException {
+        if (side.errorHold.isHolding()) {
+            new QemuHealth(this, side, side.needRecord().volume()).collectErrors(Call.within(ANSWER));
+        }
     }
 
     private void watchOlderCopy(QemuVolume side) throws HostException {
