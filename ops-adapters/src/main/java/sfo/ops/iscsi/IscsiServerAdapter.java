@@ -24,7 +24,7 @@ import sfo.protocol.plan.Resource.IscsiServer;
 /**
  * The group's own tgtd. LUNs are opened for synchronous writes, so an acknowledged write is on both replicas whether
  * the initiator flushes or not, although tgtd reports a write cache. Targets change on the running server; initiators
- * of other targets are not affected. All state is read from the server. Facts: {@code running} (yes or broken),
+ * that keep their access are not affected. All state is read from the server. Facts: {@code running} (yes or broken),
  * {@code targets} as tgtd reports them, with the sizes of their files.
  */
 public final class IscsiServerAdapter implements Adapter<IscsiServer> {
@@ -165,7 +165,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
             }
             change(control, now, target, mounts, call);
             if (!now.access().isEmpty() && !now.access().equals(target.access())) {
-                logOut(control, target, shown, call);
+                logOut(control, target, control.targets(call), call);
             }
         }
     }
@@ -182,8 +182,10 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         for (String user : target.accounts()) {
             control.deleteAccount(user, call);
         }
-        logOut(control, target, shown, call);
-        return new ServedTarget(target.id(), target.iqn(), target.disks(), new TreeSet<>(), new TreeSet<>());
+        ServedTarget closed =
+                new ServedTarget(target.id(), target.iqn(), target.disks(), new TreeSet<>(), new TreeSet<>());
+        logOut(control, closed, shown, call);
+        return closed;
     }
 
     private static boolean isSame(ServedTarget one, ServedTarget other) {
@@ -229,9 +231,10 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         return "vendor_id=SFO,product_id=MIRRORED,scsi_id=" + disk.serial() + ",scsi_sn=" + disk.serial();
     }
 
+    /** Disconnects the initiators that the target does not admit. */
     private static void logOut(TgtControl control, ServedTarget target, String shown, Call call) throws HostException {
         for (ServedTarget.Login login : ServedTarget.logins(shown)) {
-            if (login.target() == target.id()) {
+            if (login.target() == target.id() && !target.admits(login)) {
                 control.disconnect(login.target(), login.session(), login.connection(), call);
             }
         }

@@ -20,8 +20,8 @@ import sfo.protocol.plan.Resource.IscsiServer;
 
 /**
  * Serves a group's targets with LIO, the kernel's iSCSI server, in the group's network namespace. LUNs are
- * write-through and report no write cache. Changing a target's initiators or CHAP user recreates it, so initiators log
- * in again; LUNs are added and removed online. Facts: {@code running} (yes, or broken if a target is unreachable),
+ * write-through and report no write cache. Restricting an open target or changing its CHAP user recreates it, so
+ * initiators log in again; LUNs and initiators are added and removed online. Facts: {@code running} (yes, or broken if a target is unreachable),
  * {@code targets} as the kernel reports them.
  */
 public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
@@ -130,10 +130,13 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
         List<ServedTarget> stay = new ArrayList<>();
         for (ServedTarget there : lio.all()) {
             Optional<ServedTarget> same = wanted.stream()
-                    .filter(target -> target.withDisksOf(there).equals(there) && !there.isResizedIn(target))
+                    .filter(target -> LioTargets.canChange(there, target))
                     .findFirst();
             if (same.isPresent() && lio.isOpen(there, resource.portals())) {
                 lio.change(there, same.get(), reservations);
+                if (!there.access().equals(same.get().access())) {
+                    lio.setAccess(same.get(), secrets, reservations);
+                }
                 stay.add(same.get());
             } else {
                 lio.remove(there.iqn());

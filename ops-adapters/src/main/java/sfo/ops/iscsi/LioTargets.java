@@ -172,34 +172,59 @@ final class LioTargets {
         folder(portalGroup);
         write(portalGroup.resolve("param/TargetAlias"), ALIAS + group + " " + target.id());
         change(new ServedTarget(target.id(), target.iqn()), target, reservations);
-        boolean everyone = target.access().contains(EVERYONE);
-        write(portalGroup.resolve("attrib/generate_node_acls"), everyone ? "1" : "0");
-        write(portalGroup.resolve("attrib/cache_dynamic_acls"), everyone ? "1" : "0");
         write(portalGroup.resolve("attrib/demo_mode_write_protect"), "0");
         write(portalGroup.resolve("attrib/authentication"), target.accounts().isEmpty() ? "0" : "1");
         for (String user : target.accounts()) {
             account(portalGroup, user, secrets);
         }
-        SortedSet<String> named = new TreeSet<>(target.access());
-        if (everyone) {
-            // A registration takes effect when its initiator has an ACL. Others could otherwise write until it logs in.
-            named.addAll(reservations.initiators(target));
-        }
-        for (String who : named) {
-            if (!who.equals(EVERYONE)) {
-                Path acl = folder(portalGroup.resolve("acls").resolve(who));
-                for (String user : target.accounts()) {
-                    account(acl, user, secrets);
-                }
-                for (Integer lun : target.disks().keySet()) {
-                    admit(acl, portalGroup, lun);
-                }
-            }
-        }
+        setAccess(target, secrets, reservations);
         for (String portal : portals) {
             folder(portalGroup.resolve("np").resolve(portal));
         }
         write(portalGroup.resolve("enable"), "1");
+    }
+
+    /**
+     * Whether {@link #change} and {@link #setAccess} suffice. A target that was open to everyone cannot be restricted,
+     * because the kernel keeps a hidden ACL for each initiator that it has seen.
+     */
+    static boolean canChange(ServedTarget from, ServedTarget to) {
+        return from.id() == to.id()
+                && from.iqn().equals(to.iqn())
+                && from.accounts().equals(to.accounts())
+                && !from.isResizedIn(to)
+                && (!from.access().contains(EVERYONE) || to.access().contains(EVERYONE));
+    }
+
+    /** Adds and removes ACLs. Removing one ends its initiator's sessions. */
+    void setAccess(ServedTarget target, Map<String, String> secrets, LioReservations reservations)
+            throws HostException {
+        Path portalGroup = TARGETS.resolve(target.iqn()).resolve("tpgt_1");
+        SortedSet<String> missing = new TreeSet<>(target.access());
+        boolean everyone = missing.remove(EVERYONE);
+        if (everyone) {
+            // A registration takes effect when its initiator has an ACL. Others could otherwise write until it logs in.
+            missing.addAll(reservations.initiators(target));
+        }
+        for (Path acl : folders(portalGroup.resolve("acls"))) {
+            if (!missing.remove(name(acl)) && !everyone) {
+                for (Integer lun : target.disks().keySet()) {
+                    unlink(acl.resolve("lun_" + lun));
+                }
+                delete(acl);
+            }
+        }
+        for (String who : missing) {
+            Path acl = folder(portalGroup.resolve("acls").resolve(who));
+            for (String user : target.accounts()) {
+                account(acl, user, secrets);
+            }
+            for (Integer lun : target.disks().keySet()) {
+                admit(acl, portalGroup, lun);
+            }
+        }
+        write(portalGroup.resolve("attrib/generate_node_acls"), everyone ? "1" : "0");
+        write(portalGroup.resolve("attrib/cache_dynamic_acls"), everyone ? "1" : "0");
     }
 
     private static void account(Path of, String user, Map<String, String> secrets) throws HostException {

@@ -16,6 +16,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.HostException;
+import sfo.ops.server.ClientAddresses;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
@@ -46,7 +47,7 @@ record ServedTarget(
     record Disk(String path, String serial, boolean sync, long bytes) {}
 
     /** A connection of an initiator. */
-    record Login(int target, long session, int connection) {}
+    record Login(int target, long session, int connection, String initiator, String address) {}
 
     /** The loopback address of the group's network namespace, which only the agent's probe uses. */
     static final String INSIDE = "127.0.0.1";
@@ -79,9 +80,12 @@ record ServedTarget(
                 new TreeSet<>(target.chapUser().stream().toList()));
     }
 
-    /** A copy with the LUNs of {@code other}. */
-    ServedTarget withDisksOf(ServedTarget other) {
-        return new ServedTarget(id, iqn, other.disks, access, accounts);
+    boolean admits(Login login) {
+        return access.contains(EVERYONE)
+                || access.contains(login.initiator())
+                || access.stream()
+                        .anyMatch(entry ->
+                                ClientAddresses.covers(entry, login.address()).orElse(false));
     }
 
     static int countDisks(List<ServedTarget> targets) {
@@ -177,6 +181,8 @@ record ServedTarget(
         List<Login> logins = new ArrayList<>();
         int target = 0;
         long session = 0;
+        int connection = 0;
+        String initiator = "";
         for (String line : shown.lines().toList()) {
             Matcher next = TARGET.matcher(line);
             if (next.matches()) {
@@ -184,10 +190,17 @@ record ServedTarget(
             } else if (line.startsWith("        I_T nexus: ")) {
                 session = Long.parseLong(line.substring(line.indexOf(':') + 1).strip());
             } else if (line.startsWith("            Connection: ")) {
+                connection =
+                        Integer.parseInt(line.substring(line.indexOf(':') + 1).strip());
+            } else if (line.startsWith("            Initiator: ")) {
+                initiator = line.strip().split(" ", -1)[1];
+            } else if (line.startsWith("                IP Address:")) {
                 logins.add(new Login(
                         target,
                         session,
-                        Integer.parseInt(line.substring(line.indexOf(':') + 1).strip())));
+                        connection,
+                        initiator,
+                        line.substring(line.indexOf(':') + 1).strip()));
             }
         }
         return logins;

@@ -239,13 +239,18 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     @Test
-    void disconnectsAnInitiatorThatLostAccess() throws Exception {
+    void disconnectsOnlyAnInitiatorThatLostAccess() throws Exception {
         IscsiTarget open = host.target("one", 1, 1);
         adapter.apply(server(open), call());
         host.open();
         try (var session = host.openImage(url(open, 1))) {
             assertThat(session.ask("read 0 512")).contains("read 512/512");
-            assertThat(logins()).hasSize(1);
+            var login = logins();
+            assertThat(login).hasSize(1);
+            adapter.apply(server(host.target("one", 1, 1, List.of(), List.of("10.98.7.0/24"))), call());
+            adapter.apply(
+                    server(host.target("one", 1, 1, List.of(login.get(0).initiator(), OTHER), List.of())), call());
+            assertThat(logins()).isEqualTo(login);
             IscsiTarget limited = host.target("one", 1, 1, List.of(OTHER), List.of());
             adapter.apply(server(limited), call());
             assertThat(logins()).isEmpty();

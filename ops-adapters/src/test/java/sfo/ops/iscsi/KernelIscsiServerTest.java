@@ -104,6 +104,31 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
     }
 
     @Test
+    void disconnectsOnlyAnInitiatorThatLostAccess() throws Exception {
+        String qemu = "iqn.2008-11.org.linux-kvm";
+        IscsiTarget target = host.target("vm", 1, 1, List.of(qemu), List.of());
+        adapter().apply(server(target), call());
+        host.open();
+        try (var session = host.openImage("iscsi://" + ADDRESS + "/" + target.iqn() + "/1")) {
+            assertThat(session.ask("read 0 512")).contains("read 512/512");
+            String connection = connections();
+            adapter().apply(server(host.target("vm", 1, 1, List.of(qemu, OTHER), List.of())), call());
+            assertThat(connections()).isNotEmpty().isEqualTo(connection);
+
+            adapter().apply(server(host.target("vm", 1, 1, List.of(OTHER), List.of())), call());
+            assertThat(connections()).doesNotContain(connection);
+        }
+        assertThat(host.io(qemu, target, 1, "read 0 512").out()).doesNotContain("read 512/512");
+        assertThat(host.io(OTHER, target, 1, "read 0 512").out()).contains("read 512/512");
+    }
+
+    /** The client's ends of its connections. */
+    private String connections() {
+        return host.client("sh", "-c", "ss -Htn state established | awk '{ print $3 }'")
+                .out();
+    }
+
+    @Test
     void enforcesAndChangesInitiatorLists() throws Exception {
         IscsiTarget named = host.target("named", 1, 1, List.of(ME), List.of());
         IscsiTarget open = host.target("open", 2, 1);

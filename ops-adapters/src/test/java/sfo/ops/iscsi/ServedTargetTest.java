@@ -90,7 +90,8 @@ class ServedTargetTest {
         ServedTarget empty = new ServedTarget(
                 7, IscsiTarget.iqn("g1", "empty"), new TreeMap<>(), new TreeSet<>(List.of("ALL")), new TreeSet<>());
         assertThat(ServedTarget.parse(shown)).containsExactly(wanted, empty);
-        assertThat(ServedTarget.logins(shown)).containsExactly(new Login(1, 3, 0));
+        assertThat(ServedTarget.logins(shown))
+                .containsExactly(new Login(1, 3, 0, "iqn.1993-08.org.debian:01:ab12", "10.77.0.50"));
 
         Files.delete(file);
         assertThat(ServedTarget.parse(shown).get(0).disks())
