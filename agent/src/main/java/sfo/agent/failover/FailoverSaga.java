@@ -423,8 +423,11 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     }
 
     private void revert(SagaState state, Step step) {
+        CompletionStage<Step> drained = SagaRules.drainsBefore(state, step, released)
+                ? runner.drain(saga, step, () -> released)
+                : CompletableFuture.completedFuture(step);
         context.pipeToSelf(
-                runner.release(saga, step, state.goesBackTo(step)),
+                drained.thenCompose(next -> runner.release(saga, next, state.goesBackTo(next))),
                 (o, e) -> new Submit(
                         e == null
                                 ? new SagaInput.Reverted(step.id(), o.error(), o.millis(), o.evicted())

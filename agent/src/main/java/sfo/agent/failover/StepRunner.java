@@ -14,6 +14,7 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -219,6 +220,18 @@ public final class StepRunner implements AutoCloseable {
                             freeHungVolumes(saga, step);
                             return outcome;
                         }));
+    }
+
+    /** See {@link Host#drainClients}. Never fails, because the address must close in any case. */
+    CompletionStage<Step> drain(String saga, Step step, BooleanSupplier abandoned) {
+        return blocking(() -> {
+                    host.drainClients(step.resource().group(), abandoned, call(saga, step));
+                    return step;
+                })
+                .exceptionally(e -> {
+                    log.warn("{}: cannot drain the clients: {}", saga, e.getMessage());
+                    return step;
+                });
     }
 
     /** No health probes run during an operation, so a hung daemon or disk would fail every further attempt. */

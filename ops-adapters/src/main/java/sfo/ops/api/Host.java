@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import sfo.ops.volume.Mirror;
@@ -200,4 +201,12 @@ public interface Host {
 
     /** Ends the processes that the step with this tag left running. */
     int endOrphans(String tag, Call call) throws HostException;
+
+    /**
+     * Before a planned handover closes the address, disconnects the clients that would fail their requests in flight.
+     * Takes less than three seconds. If the address stays up, the clients are soon served again without a further call.
+     *
+     * @param abandoned ends the wait early
+     */
+    default void drainClients(String group, BooleanSupplier abandoned, Call call) throws HostException {}
 }

@@ -55,4 +55,7 @@ public interface UserAccounts {
 
     /** The users in the group's Samba database. */
     Set<String> withPassword(String group, Path state, Call call) throws HostException;
+
+    /** Makes a user's SMB clients log in again, because a session keeps the groups that it began with. */
+    default void endSessions(String group, String user, Call call) throws HostException {}
 }

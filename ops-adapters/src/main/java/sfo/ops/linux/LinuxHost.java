@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -63,6 +64,7 @@ import sfo.ops.share.nfs.NfsGrace;
 import sfo.ops.share.nfs.NfsServerAdapter;
 import sfo.ops.share.smb.DomainMember;
 import sfo.ops.share.smb.InstalledModules;
+import sfo.ops.share.smb.SmbClients;
 import sfo.ops.share.smb.SmbPasswords;
 import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.ops.volume.Mirror;
@@ -460,6 +462,11 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public List<String> connections(String group) throws HostException {
         return network.connections(group);
+    }
+
+    @Override
+    public void drainClients(String group, BooleanSupplier abandoned, Call call) throws HostException {
+        new SmbClients(exec, servers).drain(group, abandoned, call);
     }
 
     @Override

@@ -157,4 +157,9 @@ final class LinuxUsers implements UserAccounts {
     public Set<String> withPassword(String group, Path state, Call call) throws HostException {
         return passwords.users(group, state, call);
     }
+
+    @Override
+    public void endSessions(String group, String user, Call call) throws HostException {
+        passwords.endSessions(group, user, call);
+    }
 }

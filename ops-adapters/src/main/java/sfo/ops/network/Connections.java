@@ -27,7 +27,7 @@ import sfo.protocol.model.Invalid;
  * Lists clients' TCP connections to a group's servers from /proc, without starting a process. The kernel takes
  * milliseconds to scan its host-wide tables, so they are read only when the namespace's TCP counters change.
  */
-final class Connections {
+public final class Connections {
     private static final Pattern FORM = Pattern.compile("(.+):(\\d{1,5}) (.+):(\\d{1,5})");
     private static final Pattern SPACES = Pattern.compile("\\s+");
     private static final String ESTABLISHED = "01";
@@ -77,7 +77,7 @@ final class Connections {
     private final Map<String, Seen> latest = new ConcurrentHashMap<>();
 
     /** The established connections; empty if the group has no namespace here. */
-    List<String> of(String group) throws HostException {
+    public List<String> of(String group) throws HostException {
         Namespace host = Namespace.of(group);
         if (!host.isSound()) {
             latest.remove(group);

@@ -13,6 +13,7 @@ import sfo.ops.server.GroupServers.Server;
 /** The libraries that are preloaded into a group's servers (ADR 0010). Their sources are in {@code src/main/c}. */
 public enum Preload {
     SYNC_CHANGES("sync-changes.so"),
+    DRAIN_CLIENTS("drain-clients.so"),
     BATCH_WRITE_SAME("batch-write-same.so"),
     GANESHA_RECOVERY("ganesha-recovery.so");
 

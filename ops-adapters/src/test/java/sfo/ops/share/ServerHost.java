@@ -220,9 +220,20 @@ public final class ServerHost {
 
     /** Connects with smbclient, for listings. */
     public Session openShare(String share) throws IOException {
+        return openShare(share, "%");
+    }
+
+    public Session openShare(String share, String user) throws IOException {
         return new Session(
                 sandbox.spawn(
-                        in(client), "stdbuf", "-oL", "smbclient", "-s/dev/null", "-N", "//" + ADDRESS + "/" + share),
+                        in(client),
+                        "stdbuf",
+                        "-oL",
+                        "smbclient",
+                        "-s/dev/null",
+                        "-U",
+                        user,
+                        "//" + ADDRESS + "/" + share),
                 "(?s)(.*(blocks available|NT_STATUS_).*\n)");
     }
 

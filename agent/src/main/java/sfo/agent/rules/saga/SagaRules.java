@@ -7,6 +7,7 @@ import sfo.agent.rules.saga.SagaState.Mark;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.events.SagaEvent.Outcome;
 import sfo.protocol.plan.Phase;
+import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /** What a saga does next. The same rules serve a first run, a restart, a rollback and an undo. */
@@ -322,6 +323,17 @@ public final class SagaRules {
             return List.of(new Act.End(Outcome.NEEDS_ATTENTION, stuck));
         }
         return List.of(handsOver ? new Act.HandOver() : new Act.End(Outcome.UNDONE, List.of()));
+    }
+
+    /**
+     * Whether clients may finish their requests before this step is reverted. Only a planned handover has time for that:
+     * this appliance still owns the group, and its storage works.
+     */
+    public static boolean drainsBefore(SagaState state, Step step, boolean released) {
+        return step.resource() instanceof Resource.OpenInterface
+                && !released
+                && !state.attempts().containsKey(step.id())
+                && state.undo().filter(undo -> !undo.force()).isPresent();
     }
 
     /** Whether the step may have changed the host. */

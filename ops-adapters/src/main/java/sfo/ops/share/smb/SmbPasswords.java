@@ -146,19 +146,8 @@ public final class SmbPasswords {
                 .collect(Collectors.toSet());
     }
 
-    private void endSessions(String group, String user, Call call) throws HostException {
-        Server server = servers.server(group, "smb");
-        if (servers.processes(server).isEmpty()) {
-            return;
-        }
-        String conf = server.file("smb.conf").toString();
-        for (String line :
-                exec.need(call, "smbstatus", "-s", conf, "--brief").lines().toList()) {
-            String[] columns = line.split("\\s+", 3);
-            if (columns.length == 3 && columns[0].matches("\\d+") && columns[1].equals(user)) {
-                exec.tell(call, "smbcontrol", "-s", conf, columns[0], "shutdown");
-            }
-        }
+    public void endSessions(String group, String user, Call call) throws HostException {
+        new SmbClients(exec, servers).disconnectUser(group, user, call);
     }
 
     /** Runs a tool with a temporary smb.conf that names the group's database. One at a time: they share a directory. */

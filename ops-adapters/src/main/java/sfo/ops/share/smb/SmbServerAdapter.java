@@ -5,8 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
@@ -28,17 +27,14 @@ import sfo.protocol.plan.Resource.SmbServer;
  * access lists are the same on every host. Users other than domain users need a Unix account of the same name on each
  * host.
  *
- * <p>Share changes are applied to the running server. Clients of a removed or changed share must reconnect; other
- * clients are not interrupted.
+ * <p>Share changes are applied to the running server. Only the clients whose access has changed must reconnect.
  *
  * <p>Facts: {@code running} (yes or broken), {@code config} as the server loaded it, and {@code served} as the server
  * reports it.
  */
 public final class SmbServerAdapter implements Adapter<SmbServer> {
-    private static final int PORT = 445;
+    static final int PORT = 445;
     private static final Duration GRACE = Duration.ofSeconds(2);
-    /** If more shares than this change, one command closes all connections. Clients reconnect by themselves. */
-    private static final int MAX_SHARES_CLOSED_SINGLY = 20;
 
     private static final String CONF = "smb.conf";
     /**
@@ -50,11 +46,13 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
     private final Exec exec;
     private final GroupServers servers;
     private final SmbProbe probe;
+    private final SmbClients clients;
 
     public SmbServerAdapter(Exec exec, GroupServers servers) {
         this.exec = exec;
         this.servers = servers;
         this.probe = new SmbProbe();
+        this.clients = new SmbClients(exec, servers);
     }
 
     @Override
@@ -75,7 +73,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         }
         String config = RunFiles.read(server.file(LOADED));
         if (config.isEmpty()) { // A change was interrupted.
-            return Facts.of("running", "broken", "config", RunFiles.read(server.file(CONF)));
+            return Facts.of("running", "broken", "config", ConfChange.withoutResets(RunFiles.read(server.file(CONF))));
         }
         if (!isFullyRunning(server, config)) {
             return Facts.of("running", "broken", "config", config);
@@ -110,7 +108,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
 
     @Override
     public void warmUp(SmbServer resource) throws HostException {
-        sections(
+        SmbConf.sections(
                 SmbConf.render(resource, servers.server(resource.group(), "smb").folder()));
     }
 
@@ -162,13 +160,15 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
     /** Makes the server use this configuration. Returns true after a reload, and false if it had to be started. */
     private boolean make(Server server, String config, List<Path> seen, Call call) throws HostException {
         String loaded = RunFiles.read(server.file(LOADED));
-        String there = RunFiles.read(server.file(CONF));
-        Map<String, String> was = sections(loaded);
-        Map<String, String> wanted = sections(config);
-        boolean inPlace = isFullyRunning(server, loaded)
-                && wanted.getOrDefault("global", "").equals(was.get("global"))
-                && servers.hiddenFrom(server, seen).isEmpty();
-        if (!inPlace) {
+        String there = ConfChange.withoutResets(RunFiles.read(server.file(CONF)));
+        ConfChange change = new ConfChange(loaded, config);
+        boolean running = isFullyRunning(server, loaded);
+        if (!running
+                || change.needsRestart()
+                || !servers.hiddenFrom(server, seen).isEmpty()) {
+            if (running) {
+                clients.drain(server.group(), () -> false, call);
+            }
             start(server, config, seen, call);
             return false;
         }
@@ -176,41 +176,35 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
             return false;
         }
         call.progress().accept("updating the SMB shares of " + server.group() + " without a restart");
-        Set<String> changed = new TreeSet<>();
-        for (Map<String, String> each : List.of(was, sections(there))) {
-            each.forEach((share, text) -> {
-                if (!text.equals(wanted.get(share))) {
-                    changed.add(share);
-                }
-            });
-        }
         if (!there.equals(loaded)) {
             // After an interrupted change, the loaded configuration is unknown. A second interruption forces a restart.
             RunFiles.delete(server.file(LOADED));
         }
-        reload(server, config, changed, call);
+        Path conf = server.file(CONF);
+        RunFiles.write(conf, ConfChange.withResets(config, RunFiles.read(conf)));
+        exec.tell(call, "smbcontrol", "-s", conf.toString(), "all", "reload-config");
+        if (config.contains(SmbConf.NO_ID_CACHE) && !loaded.contains(SmbConf.NO_ID_CACHE)) {
+            exec.need(call, "net", "-s", conf.toString(), "cache", "flush");
+        }
+        disconnectAffected(server, change, call);
+        if (!there.equals(loaded)) {
+            disconnectAffected(server, new ConfChange(there, config), call);
+        }
+        RunFiles.write(server.file(LOADED), config);
         return true;
     }
 
-    /** The settings whose change makes clients reconnect. */
-    private static Map<String, String> sections(String config) {
-        Map<String, String> sections = SmbConf.sections(config.replace(SmbConf.NO_DIRECTORY_LEASES, ""));
-        sections.replaceAll((name, text) -> PreviousVersions.without(text));
-        return sections;
-    }
-
-    /** @param changed shares whose clients have to connect again */
-    private void reload(Server server, String config, Set<String> changed, Call call) throws HostException {
-        String conf = server.file(CONF).toString();
-        RunFiles.write(server.file(CONF), config);
-        exec.tell(call, "smbcontrol", "-s", conf, "all", "reload-config");
-        // Connections to [homes] have the names of their users.
-        boolean all =
-                changed.size() > MAX_SHARES_CLOSED_SINGLY || changed.stream().anyMatch(SmbConf.HOMES::equalsIgnoreCase);
-        for (String share : all ? Set.of("*") : changed) {
-            exec.tell(call, "smbcontrol", "-s", conf, "--", "all", "close-share", share);
+    private void disconnectAffected(Server server, ConfChange change, Call call) throws HostException {
+        if (!change.altersShares()) {
+            return;
         }
-        RunFiles.write(server.file(LOADED), config);
+        List<SmbClients.Session> sessions = clients.sessions(server, call);
+        Map<Long, SmbAccount> accounts = clients.accounts(server, sessions, call);
+        List<Long> affected = sessions.stream()
+                .filter(session -> change.affects(session, Optional.ofNullable(accounts.get(session.uid()))))
+                .map(SmbClients.Session::pid)
+                .toList();
+        clients.disconnect(server, affected, call);
     }
 
     private void start(Server server, String config, List<Path> seen, Call call) throws HostException {
@@ -219,9 +213,10 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         List<String> command =
                 new ArrayList<>(DomainMember.isOne(config) ? DomainMember.script(servers, server, "serve") : List.of());
         boolean synced = config.contains(Preload.SYNCED);
-        if (synced) {
-            command.addAll(Preload.prepare(servers, server, List.of(Preload.SYNC_CHANGES)));
-        }
+        command.addAll(Preload.prepare(
+                servers,
+                server,
+                synced ? List.of(Preload.DRAIN_CLIENTS, Preload.SYNC_CHANGES) : List.of(Preload.DRAIN_CLIENTS)));
         command.addAll(List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF)));
         servers.start(server, PORT, command, seen, call);
         Call rest = servers.whileBusy(server, call, wait -> servers.awaitListening(server, PORT, wait));

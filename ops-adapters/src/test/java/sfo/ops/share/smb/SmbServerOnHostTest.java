@@ -99,7 +99,7 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
             assertThat(host.smb("three", "%", "get hello -")).contains("hello from three");
             assertThat(host.smb("two", "%", "ls")).contains("NT_STATUS_BAD_NETWORK_NAME");
             assertThat(one.ask("ls hello")).contains(" hello ");
-            assertThat(two.ask("ls hello")).contains("NT_STATUS_NETWORK_NAME_DELETED");
+            assertThat(two.ask("ls hello")).contains("NT_STATUS_CONNECTION_");
 
             adapter.revert(after, was, call());
             assertThat(adapter.inspect(before, call())).isEqualTo(was);

@@ -103,7 +103,7 @@ public final class LocalUsers implements UserOperations {
     @Override
     public CompletionStage<Answer> changeGroups(
             String group, String name, Map<String, Optional<Long>> joined, List<String> left, Operator by) {
-        String done = "the groups of user " + name + " were changed; the change applies to new SMB sessions";
+        String done = "the groups of user " + name + " were changed";
         return onActive(
                 group,
                 now -> decide(
@@ -181,6 +181,10 @@ public final class LocalUsers implements UserOperations {
     private CompletionStage<Answer> setUp(GroupDefinition group, GroupUser user, Password password, Answer done) {
         return onHost((accounts, call) -> {
                     accounts.create(List.of(user), call);
+                    if (group.users().stream()
+                            .anyMatch(former -> former.name().equals(user.name()) && !former.equals(user))) {
+                        accounts.endSessions(group.name(), user.name(), call);
+                    }
                     if (password instanceof Password.Typed typed) {
                         accounts.setPassword(group.name(), state(group), user.name(), typed.text(), call);
                     } else if (password instanceof Password.Copied copied) {

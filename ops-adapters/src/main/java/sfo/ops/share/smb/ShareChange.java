@@ -1,0 +1,139 @@
+package sfo.ops.share.smb;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.ops.server.ClientAddresses;
+
+/**
+ * Decides which clients of a share must reconnect after a change, because Samba checks their access only when they
+ * connect. In doubt, a client reconnects.
+ *
+ * @param before the parameters of the share's section in smb.conf
+ * @param after empty if the share was removed
+ */
+record ShareChange(Map<String, String> before, Map<String, String> after) {
+    private static final String VALID = "valid users";
+    private static final String INVALID = "invalid users";
+    private static final String READERS = "read list";
+    private static final String WRITERS = "write list";
+    private static final String ADMINS = "admin users";
+    private static final String ALLOW = "hosts allow";
+    private static final String DENY = "hosts deny";
+    private static final String GUESTS = "guest ok";
+    private static final String READ_ONLY = "read only";
+
+    /** The parameters that can change under a connected client, with Samba's defaults. */
+    static final Map<String, String> RELOADABLE = Map.ofEntries(
+            Map.entry(VALID, ""),
+            Map.entry(INVALID, ""),
+            Map.entry(READERS, ""),
+            Map.entry(WRITERS, ""),
+            Map.entry(ADMINS, ""),
+            Map.entry(ALLOW, ""),
+            Map.entry(DENY, ""),
+            Map.entry(GUESTS, "no"),
+            Map.entry(READ_ONLY, "yes"),
+            Map.entry("access based share enum", "no"),
+            Map.entry("administrative share", "no"),
+            Map.entry("browseable", "yes"),
+            Map.entry("comment", ""),
+            Map.entry("create mask", "0744"),
+            Map.entry("csc policy", "manual"),
+            Map.entry("directory mask", "0755"),
+            Map.entry("force create mode", "0000"),
+            Map.entry("force directory mode", "0000"),
+            Map.entry("fstype", "NTFS"),
+            Map.entry("hide dot files", "yes"),
+            Map.entry("hide special files", "no"),
+            Map.entry("hide unreadable", "no"),
+            Map.entry("hide unwriteable files", "no"),
+            Map.entry("inherit acls", "no"),
+            Map.entry("inherit owner", "no"),
+            Map.entry("inherit permissions", "no"),
+            Map.entry("max connections", "0"),
+            Map.entry("volume", ""));
+
+    private static final Pattern ENTRY = Pattern.compile("(?:\"[^\"]*+\"|[^\\s,;\"])++");
+
+    /**
+     * Whether a list names a client.
+     *
+     * @param undecided if it does not certainly do so, the entries that might
+     */
+    private record Match(boolean certain, Set<String> undecided) {
+        static final Match YES = new Match(true, Set.of());
+        static final Match NO = new Match(false, Set.of());
+
+        static Match of(Map<String, String> share, String key, Function<String, Optional<Boolean>> names) {
+            List<String> entries = ENTRY.matcher(share.getOrDefault(key, ""))
+                    .results()
+                    .map(entry -> entry.group().replace("\"", ""))
+                    .toList();
+            return entries.stream().anyMatch(entry -> names.apply(entry).orElse(false))
+                    ? YES
+                    : new Match(
+                            false,
+                            entries.stream()
+                                    .filter(entry -> names.apply(entry).isEmpty())
+                                    .collect(Collectors.toSet()));
+        }
+
+        boolean implies(Match other) {
+            return other.certain || (!certain && other.undecided.containsAll(undecided));
+        }
+    }
+
+    /** @param account empty if it could not be looked up */
+    boolean affects(String address, Optional<SmbAccount> account) {
+        // With "guest only", some lists apply to the guest account and others to the user.
+        Optional<SmbAccount> known = account.filter(user -> !after.containsKey("guest only"));
+        Function<String, Optional<Boolean>> names = entry -> known.flatMap(user -> user.isNamedBy(entry));
+        return Stream.concat(before.keySet().stream(), after.keySet().stream())
+                        .anyMatch(key -> changes(key) && !RELOADABLE.containsKey(key))
+                || (changes(GUESTS)
+                        && !isOn(after, GUESTS)
+                        && known.map(SmbAccount::isGuest).orElse(true))
+                || ((changes(ALLOW) || changes(DENY)) && !admits(address))
+                || (changes(VALID) && !staysValid(names))
+                || !Match.of(after, INVALID, names).implies(Match.of(before, INVALID, names))
+                || !Match.of(after, ADMINS, names).equals(Match.of(before, ADMINS, names))
+                || !writeRestrictions(after, names).equals(writeRestrictions(before, names));
+    }
+
+    private boolean changes(String key) {
+        return !Objects.equals(before.get(key), after.get(key));
+    }
+
+    private static boolean isOn(Map<String, String> share, String key) {
+        return "yes".equals(share.get(key));
+    }
+
+    /** With both lists, Samba also admits a client that is on neither. */
+    private boolean admits(String address) {
+        Function<String, Optional<Boolean>> covers = entry -> ClientAddresses.covers(entry, address);
+        return Match.of(after, ALLOW, covers).certain()
+                || (after.containsKey(DENY)
+                        ? Match.of(after, DENY, covers).equals(Match.NO)
+                        : !after.containsKey(ALLOW));
+    }
+
+    private boolean staysValid(Function<String, Optional<Boolean>> names) {
+        Match was = Match.of(before, VALID, names);
+        Match is = Match.of(after, VALID, names);
+        return !after.containsKey(VALID) || is.certain() || (!was.equals(Match.NO) && was.implies(is));
+    }
+
+    /** What decides whether the client may write; empty if it certainly may. */
+    private static List<Match> writeRestrictions(Map<String, String> share, Function<String, Optional<Boolean>> names) {
+        Match reader = isOn(share, READ_ONLY) ? Match.YES : Match.of(share, READERS, names);
+        Match writer = Match.of(share, WRITERS, names);
+        return writer.certain() || reader.equals(Match.NO) ? List.of() : List.of(reader, writer);
+    }
+}

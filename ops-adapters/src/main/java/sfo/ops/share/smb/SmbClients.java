@@ -1,0 +1,184 @@
+package sfo.ops.share.smb;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.network.Connections;
+import sfo.ops.server.GroupServers;
+import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.Preload;
+import sfo.ops.server.RunFiles;
+import sfo.protocol.json.Json;
+
+/** Lists and disconnects the clients of a group's Samba server. {@code drain-clients.c} chooses the moment for each. */
+public final class SmbClients {
+    private static final Logger LOG = LoggerFactory.getLogger(SmbClients.class);
+    /** A little longer than the library's own limit. */
+    private static final Duration DRAIN = Duration.ofMillis(2300);
+
+    private static final Duration EXIT = Duration.ofSeconds(2);
+    private static final Duration LOOKUP = Duration.ofSeconds(5);
+    private static final Duration POLL = Duration.ofMillis(10);
+
+    /** A user's login on the connection that the process {@code pid} serves, and the shares that it is connected to. */
+    record Session(long pid, long uid, String address, Set<String> shares) {}
+
+    private final Exec exec;
+    private final GroupServers servers;
+
+    public SmbClients(Exec exec, GroupServers servers) {
+        this.exec = exec;
+        this.servers = servers;
+    }
+
+    /**
+     * Closes all connections before the address or the server goes away. For a few seconds, the server then leaves new
+     * ones unanswered. Does nothing if an earlier release started the server.
+     *
+     * @param abandoned ends the wait early
+     */
+    public void drain(String group, BooleanSupplier abandoned, Call call) throws HostException {
+        Server server = servers.server(group, "smb");
+        String main = RunFiles.read(server.file("pid/smbd.pid")).strip();
+        Connections connections = new Connections();
+        if (!main.matches("\\d+")
+                || !hasClients(connections, group)
+                || !Preload.DRAIN_CLIENTS.isLoadedIn(servers, server)) {
+            return;
+        }
+        Call wait = call.atMost(DRAIN);
+        signal(List.of(Long.valueOf(main)), wait);
+        while (hasClients(connections, group) && !abandoned.getAsBoolean()) {
+            if (wait.left().isZero()) {
+                LOG.warn("some SMB clients of {} are still connected; their requests may fail", group);
+                return;
+            }
+            RunFiles.pause(POLL);
+        }
+    }
+
+    private static boolean hasClients(Connections connections, String group) throws HostException {
+        return connections.of(group).stream().anyMatch(connection -> connection.endsWith(":" + SmbServerAdapter.PORT));
+    }
+
+    /** Ends the sessions of a local user. Its clients log in again if they still can. */
+    void disconnectUser(String group, String user, Call call) throws HostException {
+        Server server = servers.server(group, "smb");
+        if (!servers.processes(server).isEmpty()) {
+            List<Long> pids = new ArrayList<>();
+            for (JsonNode session : status(server, call, "--processes").path("sessions")) {
+                if (session.path("username").asText().equals(user)) {
+                    pids.add(pid(session));
+                }
+            }
+            disconnect(server, pids, call);
+        }
+    }
+
+    /**
+     * Returns when these clients' processes have ended. Closing only a share would be no gentler: Linux 6.1 does not
+     * connect to it again, and the process would keep the share's old settings.
+     */
+    void disconnect(Server server, List<Long> pids, Call call) throws HostException {
+        List<ProcessHandle> processes = servers.processes(server).stream()
+                .filter(process -> pids.contains(process.pid()))
+                .toList();
+        if (!processes.isEmpty() && Preload.DRAIN_CLIENTS.isLoadedIn(servers, server)) {
+            signal(processes.stream().map(ProcessHandle::pid).toList(), call);
+            awaitExit(processes, call.atMost(DRAIN));
+        }
+        processes.forEach(ProcessHandle::destroy);
+        awaitExit(processes, call.atMost(EXIT));
+        processes.forEach(ProcessHandle::destroyForcibly);
+    }
+
+    private static void awaitExit(List<ProcessHandle> processes, Call wait) throws HostException {
+        while (processes.stream().anyMatch(ProcessHandle::isAlive)
+                && !wait.left().isZero()) {
+            RunFiles.pause(POLL);
+        }
+    }
+
+    /** Uses the shell's kill, which needs no package. It fails for a process that has just exited, and signals the others. */
+    private void signal(List<Long> pids, Call call) throws HostException {
+        List<String> argv = new ArrayList<>(List.of("/bin/sh", "-c", "kill -s URG \"$@\"", "kill"));
+        pids.forEach(pid -> argv.add(pid.toString()));
+        Exec.Output output = exec.run(call, argv, "");
+        if (!output.ok()) {
+            LOG.info(
+                    "not all of the SMB processes {} were signalled: {}",
+                    pids,
+                    output.err().strip());
+        }
+    }
+
+    List<Session> sessions(Server server, Call call) throws HostException {
+        Map<String, Set<String>> shares = new HashMap<>();
+        for (JsonNode tree : status(server, call, "--shares").path("tcons")) {
+            shares.computeIfAbsent(tree.path("session_id").asText(), id -> new TreeSet<>())
+                    .add(tree.path("service").asText());
+        }
+        List<Session> sessions = new ArrayList<>();
+        for (JsonNode session : status(server, call, "--processes", "--numeric").path("sessions")) {
+            // For example, ipv4:10.0.0.7:49152.
+            String address = session.path("hostname").asText().replaceAll("^ipv[46]:|:\\d+$", "");
+            sessions.add(new Session(
+                    pid(session),
+                    session.path("uid").asLong(),
+                    address,
+                    shares.getOrDefault(session.path("session_id").asText(), Set.of())));
+        }
+        return sessions;
+    }
+
+    private static long pid(JsonNode session) {
+        return session.path("server_id").path("pid").asLong();
+    }
+
+    private JsonNode status(Server server, Call call, String... options) throws HostException {
+        List<String> argv = new ArrayList<>(
+                List.of("smbstatus", "-s", server.file("smb.conf").toString(), "--json"));
+        argv.addAll(List.of(options));
+        String output = exec.need(call, argv, "");
+        try {
+            JsonNode status = Json.MAPPER.readTree(output);
+            if (!status.isObject()) {
+                throw new HostException("smbstatus printed '" + output.strip() + "': expected a JSON object");
+            }
+            return status;
+        } catch (IOException e) {
+            throw new HostException("cannot read the output of smbstatus: " + e.getMessage(), e);
+        }
+    }
+
+    /** The accounts that can be looked up, by user ID. Only the server's own view knows those of its domain. */
+    Map<Long, SmbAccount> accounts(Server server, List<Session> sessions, Call call) throws HostException {
+        if (sessions.isEmpty()) {
+            return Map.of();
+        }
+        String main = RunFiles.read(server.file("pid/smbd.pid")).strip();
+        List<String> argv = new ArrayList<>(List.of("nsenter", "--mount", "--target", main, "id", "--"));
+        sessions.stream().map(Session::uid).distinct().forEach(uid -> argv.add(uid.toString()));
+        try {
+            return SmbAccount.parse(exec.run(call.atMost(LOOKUP), argv, "").out());
+        } catch (HostException e) {
+            LOG.warn(
+                    "cannot look up the SMB users of {}, so more of them may have to reconnect: {}",
+                    server.group(),
+                    e.getMessage());
+            return Map.of();
+        }
+    }
+}
