@@ -63,7 +63,7 @@ public final class TierFilter implements PostDiscoveryFilter {
         try {
             lines = Files.readAllLines(slices).stream()
                     .filter(line -> !line.startsWith("#"))
-                    .map(line -> List.of(line.split("\\s+")))
+                    .map(line -> List.of(line.replace("backports:", "").split("\\s+")))
                     .toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -64,6 +64,7 @@ import sfo.ops.share.nfs.NfsGrace;
 import sfo.ops.share.nfs.NfsServerAdapter;
 import sfo.ops.share.smb.DomainMember;
 import sfo.ops.share.smb.InstalledModules;
+import sfo.ops.share.smb.PersistentHandles;
 import sfo.ops.share.smb.SmbClients;
 import sfo.ops.share.smb.SmbPasswords;
 import sfo.ops.share.smb.SmbServerAdapter;
@@ -84,6 +85,7 @@ import sfo.protocol.control.Views.NicView;
 import sfo.protocol.control.Views.PluginView;
 import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Domain;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
@@ -302,6 +304,9 @@ public final class LinuxHost implements Host, AutoCloseable {
         choices()
                 .forEach(choice -> all.add(
                         plugin(choice.name(), choice.family(), choice.lacks().get())));
+        // Shares are served without these, so their absence must not refuse a failover.
+        all.add(plugin(SmbModules.PREVIOUS_VERSIONS_PLUGIN, "share", InstalledModules.lacks()));
+        all.add(plugin(ContinuousShares.PLUGIN, "share", PersistentHandles.lacks()));
         Map<String, List<Lack>> ofVolumes = new TreeMap<>(snapshots.lacks());
         ofVolumes.put(Volume.DRBD_PLUGIN, DrbdMirror.lacks());
         ofVolumes.put(Volume.RESERVATIONS_PLUGIN, SharedDisk.reservationLacks());
@@ -321,7 +326,6 @@ public final class LinuxHost implements Host, AutoCloseable {
                 new Choice(Volume.BTRFS_TOOLS_PLUGIN, "volume", () -> Tools.lacks(Map.of("mkfs.btrfs", "btrfs-progs"))),
                 new Choice(KernelServer.NFS.plugin(), "share", kernelNfs::lacks),
                 new Choice(SmbModules.PLUGIN, "share", InstalledModules::lacks),
-                new Choice(SmbModules.PREVIOUS_VERSIONS_PLUGIN, "share", InstalledModules::lacks),
                 new Choice(Domain.PLUGIN, "share", DomainMember::lacks),
                 new Choice(KernelServer.ISCSI.plugin(), "target", kernelIscsi::lacks));
     }
@@ -358,8 +362,7 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     @Override
     public List<Reason> probeServers(GroupDefinition group, Call call) throws HostException {
-        List<Reason> found = new ArrayList<>(
-                new ServerFindings(servers).of(group, mounts(group).values()));
+        List<Reason> found = new ArrayList<>(new ServerFindings(servers).of(group, mounts(group)));
         found.addAll(UnwritableShares.of(group.shares(), mounts(group)));
         found.addAll(ReservationFindings.of(group, this::mountPoint, call));
         found.addAll(new NfsGrace(servers, group.name()).expected());

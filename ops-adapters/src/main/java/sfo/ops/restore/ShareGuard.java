@@ -12,6 +12,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
+import sfo.ops.share.smb.PersistentHandles;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
@@ -87,6 +88,7 @@ final class ShareGuard<R extends Resource> extends Guard<R> {
                             "state/share_info",
                             "state/winbindd_idmap")
                     .forEach(database -> paths.add(Path.of(smb.state(), database + ".tdb")));
+            paths.addAll(PersistentHandles.databases(smb));
             // Without its socket, smbd misses the message that makes it reload its shares.
             String pid = RunFiles.read(opened.server().file("pid/smbd.pid")).strip();
             paths.add(Path.of(smb.state(), "private/msg.sock", pid));

@@ -37,7 +37,7 @@ public final class MountTable {
                 .replace("\n", "\\012");
     }
 
-    private static String unescape(String field) {
+    public static String unescape(String field) {
         return field.replace("\\040", " ")
                 .replace("\\011", "\t")
                 .replace("\\012", "\n")

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
@@ -15,10 +16,14 @@ import sfo.ops.exec.ProcFs;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
+import sfo.ops.server.ShareDirectories;
+import sfo.ops.share.smb.PersistentHandles;
+import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Share;
 
 /** What the running SMB and NFS servers of a group mean for a move or a failover. */
 public final class ServerFindings {
@@ -29,7 +34,7 @@ public final class ServerFindings {
     }
 
     /** @param mounts the mount points of the group's volumes */
-    public List<Reason> of(GroupDefinition group, Collection<String> mounts) throws HostException {
+    public List<Reason> of(GroupDefinition group, Map<String, String> mounts) throws HostException {
         List<Reason> found = new ArrayList<>();
         Server smb = servers.server(group.name(), "smb");
         boolean unsynced = isUnsynced(smb)
@@ -41,7 +46,16 @@ public final class ServerFindings {
                     "to restart them, run on the active appliance: sfo group set " + group.name()
                             + " --durability strict"));
         }
-        int open = openFiles(smb, mounts);
+        Set<Path> files = openFiles(smb, mounts.values());
+        if (PersistentHandles.areUsedFor(group.shares())) {
+            for (Share share : group.shares()) {
+                if (ContinuousShares.isOne(share)) {
+                    Path kept = ShareDirectories.of(share, mounts);
+                    files.removeIf(file -> file.startsWith(kept));
+                }
+            }
+        }
+        int open = files.size();
         if (open > 0) {
             found.add(ReasonCode.SMB_FILES_OPEN.warns(
                     open + (open == 1 ? " SMB file is" : " SMB files are") + " open in group " + group.name()
@@ -55,7 +69,7 @@ public final class ServerFindings {
         return !servers.processes(server).isEmpty() && !Preload.SYNC_CHANGES.isLoadedIn(servers, server);
     }
 
-    private int openFiles(Server server, Collection<String> mounts) throws HostException {
+    private Set<Path> openFiles(Server server, Collection<String> mounts) throws HostException {
         Set<Path> files = new HashSet<>();
         for (ProcessHandle process : servers.processes(server)) {
             try (Stream<Path> descriptors = Files.list(Path.of("/proc/" + process.pid() + "/fd"))) {
@@ -72,7 +86,7 @@ public final class ServerFindings {
                 }
             }
         }
-        return files.size();
+        return files;
     }
 
     private static boolean isClientFile(Path file, Path mount) {

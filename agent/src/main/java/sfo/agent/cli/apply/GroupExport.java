@@ -8,6 +8,7 @@ import java.util.function.Function;
 import sfo.agent.rules.definition.GroupSetting;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Engine;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
@@ -132,6 +133,7 @@ public final class GroupExport {
         if (inline) {
             options.remove(NfsExport.RULES);
         }
+        options.remove(ContinuousShares.OPTION);
         return new Entry()
                 .put("name", share.name())
                 .put("protocol", share.protocol())
@@ -139,6 +141,7 @@ public final class GroupExport {
                 .put("path", share.path())
                 .put("read-only", share.readOnly())
                 .put("guest", share.guest())
+                .put("continuous", ContinuousShares.isOne(share))
                 .put("clients", inline ? rules : share.clients())
                 .put("options", options);
     }

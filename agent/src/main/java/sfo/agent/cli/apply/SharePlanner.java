@@ -13,6 +13,7 @@ import java.util.function.UnaryOperator;
 import sfo.agent.cli.apply.ApplyPlan.Action;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.config.load.Section;
+import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
@@ -91,6 +92,9 @@ record SharePlanner(ApplyPlan plan) {
         boolean guest = Values.flag(object, "guest").orElse(false);
         List<String> given = object.values("clients", Function.identity());
         Map<String, String> options = object.entries("options", Function.identity());
+        if (Values.flag(object, "continuous").orElse(false)) {
+            options.put(ContinuousShares.OPTION, "yes");
+        }
         List<Share> read = new ArrayList<>();
         plan.ifValid(
                 object,

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Share;
@@ -50,7 +51,7 @@ public final class ShareAccess {
         } else if (share.options().containsKey(share.readOnly() ? "write list" : "read list")) {
             rights = "per-user";
         }
-        return rights + (share.guest() ? ",guest" : "");
+        return rights + (share.guest() ? ",guest" : "") + (ContinuousShares.isOne(share) ? ",continuous" : "");
     }
 
     /** Who may connect, then one line for each option that changes their rights, then any mount paths but /NAME. */

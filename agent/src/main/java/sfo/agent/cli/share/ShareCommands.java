@@ -20,6 +20,7 @@ import sfo.agent.cli.render.Table;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
@@ -38,6 +39,10 @@ import sfo.protocol.model.Share;
             ShareCommands.Destroy.class
         })
 final class ShareCommands extends CommandGroup {
+    private static final String CONTINUOUS =
+            "Keep SMB clients' open files and locks through a move or a failover. Opening a file becomes much slower."
+                    + " Needs Samba 4.25 on every member. The group's first and last such share restart its SMB server.";
+
     abstract static class OnShare extends Subcommand {
         @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
         String group = "";
@@ -142,6 +147,9 @@ final class ShareCommands extends CommandGroup {
         @Option(names = "--guest", description = "Allow access without a user name and password.")
         boolean guest;
 
+        @Option(names = "--continuous", negatable = true, description = CONTINUOUS)
+        boolean continuous;
+
         @Option(
                 names = "--client",
                 paramLabel = "CLIENT",
@@ -177,6 +185,9 @@ final class ShareCommands extends CommandGroup {
             List<String> allowed = clients(protocol, clients, readOnly, derived);
             derived.values().removeIf(String::isEmpty);
             options.putAll(derived);
+            if (continuous) {
+                options.put(ContinuousShares.OPTION, "yes");
+            }
             Requests.NewShare share =
                     new Requests.NewShare(name, protocol, chosen, path, readOnly, guest, allowed, options);
             // Validate the share before sending the request.
@@ -254,6 +265,10 @@ final class ShareCommands extends CommandGroup {
         @Nullable
         Boolean guest;
 
+        @Option(names = "--continuous", negatable = true, description = CONTINUOUS)
+        @Nullable
+        Boolean continuous;
+
         @Option(
                 names = "--client",
                 paramLabel = "CLIENT",
@@ -286,9 +301,12 @@ final class ShareCommands extends CommandGroup {
             Optional<Boolean> only = readOnly || readWrite ? Optional.of(readOnly) : Optional.empty();
             Optional<List<String>> given = everyone ? Optional.of(List.of()) : Optional.ofNullable(clients);
             given.ifPresent(this::checkSyntax);
+            if (continuous != null) {
+                options.put(ContinuousShares.OPTION, continuous ? "yes" : "");
+            }
             if (only.isEmpty() && given.isEmpty() && guest == null && options.isEmpty() && export.isEmpty()) {
                 throw new Session.Usage("nothing to change: expected --read-only, --read-write, --guest, --no-guest,"
-                        + " --client, --everyone, --mount-path or --option");
+                        + " --continuous, --no-continuous, --client, --everyone, --mount-path or --option");
             }
             List<Share> named = named(known(group));
             Share.Protocol protocol = protocol(named);

@@ -400,7 +400,7 @@ public final class DefinitionRules {
             }
             shares.add(share);
         }
-        return ShareLimits.sendable(NfsExports.checked(d.withShares(List.copyOf(shares))));
+        return ShareLimits.sendable(NfsExports.checked(ContinuousRules.checked(d.withShares(List.copyOf(shares)))));
     }
 
     /**
@@ -463,7 +463,7 @@ public final class DefinitionRules {
                         c.clients().orElse(s.clients()),
                         s.id(),
                         options));
-        return ShareLimits.sendable(NfsExports.checked(d.withShares(List.copyOf(shares))));
+        return ShareLimits.sendable(NfsExports.checked(ContinuousRules.checked(d.withShares(List.copyOf(shares)))));
     }
 
     public static GroupDefinition withoutShare(GroupDefinition d, Share.Protocol protocol, String name) {

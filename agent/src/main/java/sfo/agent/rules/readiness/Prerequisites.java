@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import sfo.protocol.control.Views.PluginView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Destination;
 import sfo.protocol.model.Domain;
 import sfo.protocol.model.Feature;
@@ -39,8 +40,11 @@ public final class Prerequisites {
     private static final Pattern INSTALLABLE = Pattern.compile("(.*): " + INSTALL + "([a-z0-9+. -]+?)( \\(.*\\))?");
 
     /** A failover can succeed without these. */
-    private static final Set<String> OPTIONAL =
-            Set.of(AutoService.COPYING, Volume.RESERVATIONS_PLUGIN, SmbModules.PREVIOUS_VERSIONS_PLUGIN);
+    private static final Set<String> OPTIONAL = Set.of(
+            AutoService.COPYING,
+            Volume.RESERVATIONS_PLUGIN,
+            SmbModules.PREVIOUS_VERSIONS_PLUGIN,
+            ContinuousShares.PLUGIN);
 
     private Prerequisites() {}
 
@@ -63,6 +67,7 @@ public final class Prerequisites {
             case "SmbServer" -> hasShare(group, Share.Protocol.SMB);
             case SmbModules.PLUGIN -> SmbModules.neededBy(group);
             case SmbModules.PREVIOUS_VERSIONS_PLUGIN -> SmbModules.showsPreviousVersions(group);
+            case ContinuousShares.PLUGIN -> ContinuousShares.anyIn(group.shares());
             case "NfsServer" ->
                 hasShare(group, Share.Protocol.NFS) && !group.byKernel().contains(KernelServer.NFS);
             case "AnsweringShares" -> !group.shares().isEmpty();
@@ -211,6 +216,11 @@ public final class Prerequisites {
                                 .flatMap(share -> ShareOptions.beyondFirstRelease(share).stream())
                                 .findFirst()
                                 .map(what -> "the share " + what))
+                .or(() -> !survey.supports(Feature.CONTINUOUS_SHARES)
+                                && group.shares().stream()
+                                        .anyMatch(share -> share.options().containsKey(ContinuousShares.OPTION))
+                        ? Optional.of("continuous shares")
+                        : Optional.empty())
                 .or(() -> group.users().isEmpty() || survey.supports(Feature.GROUP_USERS)
                         ? Optional.empty()
                         : Optional.of("the users of a group"))

@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import sfo.agent.rules.definition.MixedShares;
 import sfo.agent.rules.definition.SkipRules;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.FailoverInterface;

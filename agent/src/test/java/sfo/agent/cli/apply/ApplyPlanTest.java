@@ -40,7 +40,7 @@ class ApplyPlanTest {
             volumes = [ { name = tank, size = 1.5G, fs = btrfs } ]
             users = [ { name = alice, uid = 70001 } ]
             shares = [
-              { name = "Größe 1", protocol = smb, path = "a b", options { comment = "${x} \\"#\\"", "create mask" = 0660 } }
+              { name = "Größe 1", protocol = smb, path = "a b", continuous = true, options { comment = "${x} \\"#\\"", "create mask" = 0660 } }
               { name = vm, protocol = nfs, path = vm, clients = [ "10.0.0.5(rw,no_root_squash)", "10.0.0.0/24(ro)" ] }
             ]
             targets = [ { name = db, chap-user = db1, chap-secret-file = /root/db1, luns = [ { size = 16M }, { size = 1G } ] } ]

@@ -1,10 +1,12 @@
 package sfo.ops.share.smb;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import sfo.protocol.model.ContinuousShares;
 
 /** The difference between two versions of a group's smb.conf, and what it means for a running server. */
 final class ConfChange {
@@ -42,6 +44,13 @@ final class ConfChange {
     /** False if shares were only added. */
     boolean altersShares() {
         return !after.entrySet().containsAll(before.entrySet());
+    }
+
+    List<String> noLongerContinuous() {
+        return before.keySet().stream()
+                .filter(share -> before.getOrDefault(share, Map.of()).containsKey(ContinuousShares.OPTION)
+                        && !after.getOrDefault(share, Map.of()).containsKey(ContinuousShares.OPTION))
+                .toList();
     }
 
     /** @param account the session's; empty if it could not be looked up */

@@ -4,7 +4,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import sfo.ops.api.Lack;
 
 /** Finds Samba's VFS modules and features on this host, without starting a process. */
@@ -16,29 +20,43 @@ public final class InstalledModules {
             "/usr/lib/samba/vfs",
             "/usr/local/samba/lib/vfs");
 
-    private static final boolean DIRECTORY_LEASES = exports("lp_smb3_directory_leases");
+    private record Query(String function, FileTime libraryVersion) {}
+
+    /** Samba may be upgraded while the agent runs. */
+    private static final Map<Query, Boolean> EXPORTED = new ConcurrentHashMap<>();
 
     private InstalledModules() {}
 
     /** Samba 4.22 added directory leases. An earlier version would log the unknown parameter for every client. */
     static boolean hasDirectoryLeases() {
-        return DIRECTORY_LEASES;
+        return exports("lp_smb3_directory_leases").orElse(true);
     }
 
-    /** Whether Samba's configuration library has a function. True if in doubt, because Samba ignores a parameter that it does not know. */
-    private static boolean exports(String name) {
+    /** Samba 4.25 added persistent handles. */
+    static boolean hasPersistentHandles() {
+        return exports("lp_persistent_handles").orElse(false);
+    }
+
+    /** Whether Samba's configuration library has a function; empty if the library cannot be read. */
+    private static Optional<Boolean> exports(String name) {
         for (String directory : DIRECTORIES) {
             Path library = Path.of(directory, "../../libsmbconf.so.0").normalize();
             if (Files.exists(library)) {
                 try {
-                    return Files.readString(library, StandardCharsets.ISO_8859_1)
-                            .contains(name);
+                    Query query = new Query(name, Files.getLastModifiedTime(library));
+                    if (!EXPORTED.containsKey(query)) {
+                        EXPORTED.put(
+                                query,
+                                Files.readString(library, StandardCharsets.ISO_8859_1)
+                                        .contains(name));
+                    }
+                    return Optional.ofNullable(EXPORTED.get(query));
                 } catch (IOException unreadable) {
-                    return true;
+                    return Optional.empty();
                 }
             }
         }
-        return true;
+        return Optional.empty();
     }
 
     /** What is missing for shares that load modules or show Previous Versions. */

@@ -43,6 +43,7 @@ final class Smb2 implements AutoCloseable {
 
     private static final int PENDING = 0x103;
     private static final int MORE = 0xC0000016;
+    private static final int CAN_PERSIST_HANDLES = 0x10;
     private static final int HEADER = 64;
     private static final int MAX_REPLY = 1 << 20;
 
@@ -93,7 +94,7 @@ final class Smb2 implements AutoCloseable {
         // Offer dialects 2.1, 3.0 and 3.0.2, which need no negotiate contexts. Signing is enabled but not required.
         ByteBuffer negotiate = body(42);
         negotiate.putShort((short) 36).putShort((short) 3).putShort((short) 1);
-        negotiate.position(36);
+        negotiate.putInt(8, CAN_PERSIST_HANDLES).position(36);
         negotiate.putShort((short) 0x210).putShort((short) 0x300).putShort((short) 0x302);
         need("negotiation", ask(NEGOTIATE, negotiate), 0);
     }

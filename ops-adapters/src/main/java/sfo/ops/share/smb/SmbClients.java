@@ -168,8 +168,7 @@ public final class SmbClients {
         if (sessions.isEmpty()) {
             return Map.of();
         }
-        String main = RunFiles.read(server.file("pid/smbd.pid")).strip();
-        List<String> argv = new ArrayList<>(List.of("nsenter", "--mount", "--target", main, "id", "--"));
+        List<String> argv = new ArrayList<>(SmbServerAdapter.inView(server, List.of("id", "--")));
         sessions.stream().map(Session::uid).distinct().forEach(uid -> argv.add(uid.toString()));
         try {
             return SmbAccount.parse(exec.run(call.atMost(LOOKUP), argv, "").out());

@@ -101,12 +101,15 @@ public final class SmbConf {
         if (server.shares().stream().anyMatch(Share::guest)) {
             out.append(NO_ID_CACHE);
         }
+        boolean persistent = PersistentHandles.areUsedFor(server.shares());
+        out.append(persistent ? PersistentHandles.GLOBAL : "");
         Set<String> mixed = Set.copyOf(server.mixed());
         if (previousVersions) {
             out.append(PreviousVersions.renderGlobal(server.shares()));
         }
         List<Share> sorted = server.shares().stream()
                 .sorted(Comparator.comparing(Share::name))
+                .map(share -> PersistentHandles.asServed(share, persistent))
                 .toList();
         for (Share share : sorted) {
             share(out, share, path(share, server.mounts()));

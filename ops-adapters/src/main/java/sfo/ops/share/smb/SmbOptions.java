@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 import sfo.ops.server.ShareDirectories;
+import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.SmbVariables;
@@ -83,6 +84,7 @@ public final class SmbOptions {
                 fruit:posix_rename, fruit:time machine, fruit:veto_appledouble,
                 fruit:wipe_intentionally_left_blank_rfork, fruit:zero_file_id,
                 recycle:keeptree, recycle:touch, recycle:touch_mtime, recycle:versions""");
+        add(all, Type.of(BOOLEAN, "yes or no"), ContinuousShares.OPTION);
         add(all, ACCOUNTS, "admin users, force group, force user, invalid users, read list, valid users, write list");
         add(all, Type.text(""), """
                 create mask, directory mask, force create mode, force directory mode, max connections,

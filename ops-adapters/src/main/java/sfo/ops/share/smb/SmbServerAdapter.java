@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -118,7 +119,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         String config = SmbConf.render(resource, server.folder());
         ShareDirectories.require(resource.shares(), resource.mounts());
         SmbConf.makeState(Path.of(resource.state()));
-        if (make(server, config, visibleDirectories(resource), call)) {
+        if (make(server, config, resource, call)) {
             List<String> silent = new ArrayList<>();
             GroupServers.Condition reloaded = () -> {
                 silent.clear();
@@ -143,7 +144,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (before.isNothing()) {
             servers.stop(server, GRACE, call);
         } else {
-            make(server, before.get("config"), visibleDirectories(resource), call);
+            make(server, before.get("config"), resource, call);
         }
     }
 
@@ -158,18 +159,18 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
     }
 
     /** Makes the server use this configuration. Returns true after a reload, and false if it had to be started. */
-    private boolean make(Server server, String config, List<Path> seen, Call call) throws HostException {
+    private boolean make(Server server, String config, SmbServer resource, Call call) throws HostException {
         String loaded = RunFiles.read(server.file(LOADED));
         String there = ConfChange.withoutResets(RunFiles.read(server.file(CONF)));
         ConfChange change = new ConfChange(loaded, config);
         boolean running = isFullyRunning(server, loaded);
         if (!running
                 || change.needsRestart()
-                || !servers.hiddenFrom(server, seen).isEmpty()) {
+                || !servers.hiddenFrom(server, visibleDirectories(resource)).isEmpty()) {
             if (running) {
                 clients.drain(server.group(), () -> false, call);
             }
-            start(server, config, seen, call);
+            start(server, config, resource, call);
             return false;
         }
         if (loaded.equals(config) && there.equals(config)) {
@@ -179,6 +180,9 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (!there.equals(loaded)) {
             // After an interrupted change, the loaded configuration is unknown. A second interruption forces a restart.
             RunFiles.delete(server.file(LOADED));
+        }
+        if (config.contains(PersistentHandles.GLOBAL)) {
+            exec.need(call, inView(server, PersistentHandles.prepareMtab(servers, server, resource)), "");
         }
         Path conf = server.file(CONF);
         RunFiles.write(conf, ConfChange.withResets(config, RunFiles.read(conf)));
@@ -204,25 +208,44 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
                 .filter(session -> change.affects(session, Optional.ofNullable(accounts.get(session.uid()))))
                 .map(SmbClients.Session::pid)
                 .toList();
+        for (String share : change.noLongerContinuous()) {
+            // Handles that cannot be reclaimed would block their files until they expire.
+            if (sessions.stream().anyMatch(session -> session.shares().contains(share))) {
+                exec.tell(call, "smbcontrol", "-s", server.file(CONF).toString(), "--", "all", "close-share", share);
+            }
+        }
         clients.disconnect(server, affected, call);
     }
 
-    private void start(Server server, String config, List<Path> seen, Call call) throws HostException {
+    private void start(Server server, String config, SmbServer resource, Call call) throws HostException {
         servers.stop(server, GRACE, call);
         SmbConf.write(server, config);
         List<String> command =
                 new ArrayList<>(DomainMember.isOne(config) ? DomainMember.script(servers, server, "serve") : List.of());
+        if (config.contains(PersistentHandles.GLOBAL)) {
+            PersistentHandles.linkDatabases(server, resource);
+            command.addAll(PersistentHandles.prepareMtab(servers, server, resource));
+        } else {
+            PersistentHandles.discard(resource);
+        }
         boolean synced = config.contains(Preload.SYNCED);
         command.addAll(Preload.prepare(
                 servers,
                 server,
                 synced ? List.of(Preload.DRAIN_CLIENTS, Preload.SYNC_CHANGES) : List.of(Preload.DRAIN_CLIENTS)));
         command.addAll(List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF)));
-        servers.start(server, PORT, command, seen, call);
+        servers.start(server, PORT, command, visibleDirectories(resource), call);
         Call rest = servers.whileBusy(server, call, wait -> servers.awaitListening(server, PORT, wait));
         if (synced) {
             Preload.requireSynced(servers, server, rest);
         }
         RunFiles.write(server.file(LOADED), config);
+    }
+
+    /** Wraps a command to run in the mount namespace of the running server. */
+    static List<String> inView(Server server, List<String> command) throws HostException {
+        String main = RunFiles.read(server.file("pid/smbd.pid")).strip();
+        return Stream.concat(Stream.of("nsenter", "--mount", "--target", main), command.stream())
+                .toList();
     }
 }

@@ -1,4 +1,4 @@
-package sfo.agent.rules.saga;
+package sfo.agent.rules.definition;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -7,11 +7,11 @@ import java.util.stream.Collectors;
 import sfo.protocol.model.Share;
 
 /** Finds the shares whose files the other protocol reaches too. Neither server sees the other's changes to them. */
-final class MixedShares {
+public final class MixedShares {
     private MixedShares() {}
 
     /** The sorted names of those {@code shares} that contain one of the {@code others}, or are inside one. */
-    static List<String> among(List<Share> shares, List<Share> others) {
+    public static List<String> among(List<Share> shares, List<Share> others) {
         Set<String> directories = others.stream().map(MixedShares::directory).collect(Collectors.toSet());
         Set<String> containing =
                 directories.stream().flatMap(path -> withParents(path).stream()).collect(Collectors.toSet());

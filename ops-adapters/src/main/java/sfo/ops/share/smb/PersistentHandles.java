@@ -1,0 +1,148 @@
+package sfo.ops.share.smb;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.server.GroupServers;
+import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.MountTable;
+import sfo.ops.server.RunFiles;
+import sfo.ops.server.ShareDirectories;
+import sfo.protocol.model.ContinuousShares;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.SmbModules;
+import sfo.protocol.plan.Resource.SmbServer;
+
+/**
+ * Lets another appliance's Samba take over the handles of {@link ContinuousShares}. Their databases are on the volume.
+ *
+ * <p>A handle names its file by device and inode, and device numbers differ between appliances. vfs_fileid(8) replaces
+ * the number with the device's name from /etc/mtab, and the server's own mtab names each device after its directory.
+ */
+public final class PersistentHandles {
+    private static final String MODULE = "fileid";
+    private static final String TYPE = "sfo";
+    private static final String DIRECTORY = "handles";
+
+    /** The lines for [global]. Samba reads the first only when it starts. */
+    static final String GLOBAL =
+            "    persistent handles = yes\n    fileid:algorithm = fsname\n    fileid:fstype allow = " + TYPE + "\n";
+
+    private PersistentHandles() {}
+
+    public static List<Lack> lacks() {
+        return InstalledModules.hasPersistentHandles() && InstalledModules.has(MODULE)
+                ? List.of()
+                : List.of(
+                        new Lack(
+                                "Samba 4.25 or later, which continuous shares need",
+                                "on Debian 13, add trixie-backports to apt's sources and run apt-get install -t trixie-backports samba"));
+    }
+
+    public static boolean areUsedFor(List<Share> shares) {
+        return ContinuousShares.anyIn(shares) && lacks().isEmpty();
+    }
+
+    /**
+     * The share as it is rendered. Ordinary shares load the module too, or they would not see the locks on common files.
+     *
+     * @param used see {@link #areUsedFor}
+     */
+    static Share asServed(Share share, boolean used) {
+        if (!used && !share.options().containsKey(ContinuousShares.OPTION)) {
+            return share;
+        }
+        Map<String, String> options = new TreeMap<>(share.options());
+        options.remove(ContinuousShares.OPTION);
+        if (used) {
+            options.merge(SmbModules.MODULES, MODULE, (others, module) -> others + " " + module);
+        }
+        if (used && ContinuousShares.isOne(share)) {
+            options.put(ContinuousShares.OPTION, "yes");
+            options.put("posix locking", "no");
+        }
+        return new Share(
+                share.name(),
+                share.protocol(),
+                share.volume(),
+                share.path(),
+                share.readOnly(),
+                share.guest(),
+                share.clients(),
+                share.id(),
+                options);
+    }
+
+    public static List<Path> databases(SmbServer resource) {
+        return Stream.of("brlock", "locking", "smbXsrv_open_global")
+                .map(name -> Path.of(resource.state(), DIRECTORY, name + "_persistent.tdb"))
+                .toList();
+    }
+
+    /** Links the databases into the lock directory of a stopped server. Its other databases are too busy for the volume. */
+    static void linkDatabases(Server server, SmbServer resource) throws HostException {
+        RunFiles.folder(Path.of(resource.state(), DIRECTORY), "rwx------");
+        for (Path database : databases(resource)) {
+            try {
+                Files.createSymbolicLink(server.file("lock").resolve(database.getFileName()), database);
+            } catch (IOException e) {
+                throw new HostException("cannot link " + database + ": " + e, e);
+            }
+        }
+    }
+
+    /** Once a server has ignored the handles, nobody may reclaim them. */
+    static void discard(SmbServer resource) throws HostException {
+        RunFiles.delete(Path.of(resource.state(), DIRECTORY));
+    }
+
+    /** Writes the server's mtab, and returns the command that installs it in the server's view. */
+    static List<String> prepareMtab(GroupServers servers, Server server, SmbServer resource) throws HostException {
+        List<Path> volumes = resource.mounts().values().stream().map(Path::of).toList();
+        Set<Path> roots = new TreeSet<>(volumes);
+        StringBuilder mtab = new StringBuilder();
+        for (String line : RunFiles.read(Path.of("/proc/self/mounts")).lines().toList()) {
+            Path point = Path.of(MountTable.unescape(line.split(" ", -1)[1]));
+            if (volumes.stream().anyMatch(point::startsWith)) {
+                // Samba needs the real device to report quotas.
+                mtab.append(line).append('\n');
+                roots.add(point);
+            }
+        }
+        for (Share share : resource.shares()) {
+            subvolume(ShareDirectories.of(share, resource.mounts()), roots).ifPresent(roots::add);
+        }
+        for (Path root : roots) {
+            String name = MountTable.escape(root.toString());
+            mtab.append(name + " " + name + " " + TYPE + " defaults 0 0\n");
+        }
+        RunFiles.write(server.file("mtab"), mtab.toString());
+        servers.script("own-etc.sh", server);
+        return List.of("/bin/sh", servers.script("own-mtab.sh", server).toString());
+    }
+
+    /** The btrfs subvolume that contains a directory, unless it is known. It has a device number without being mounted. */
+    private static Optional<Path> subvolume(Path directory, Set<Path> known) throws HostException {
+        try {
+            for (Path path = directory; path != null && !known.contains(path); path = path.getParent()) {
+                if (Files.isDirectory(path)
+                        && !Files.getAttribute(path, "unix:dev")
+                                .equals(Files.getAttribute(path.resolve(".."), "unix:dev"))) {
+                    return Optional.of(path);
+                }
+            }
+            return Optional.empty();
+        } catch (IOException e) {
+            throw new HostException("cannot inspect " + directory + ": " + e, e);
+        }
+    }
+}

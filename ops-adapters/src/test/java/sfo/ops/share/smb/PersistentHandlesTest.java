@@ -1,0 +1,190 @@
+package sfo.ops.share.smb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.Samples;
+import sfo.ops.Sandbox;
+import sfo.ops.share.ServerHost;
+import sfo.ops.volume.ZfsDaemon;
+import sfo.ops.volume.fs.Mounts;
+import sfo.protocol.model.ContinuousShares;
+import sfo.protocol.model.Share;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.SmbServer;
+import sfo.testing.LongTest;
+
+/** A protocol client reclaims its handles from another server, on another device. Needs Samba 4.25. */
+@LongTest
+class PersistentHandlesTest extends Sandbox {
+    private static final int FILE_NOT_AVAILABLE = 0xC0000467;
+    private static final int SHARING_VIOLATION = 0xC0000043;
+    private static final int LOCK_NOT_GRANTED = 0xC0000055;
+    private static final int SHARE_NOTHING = 0;
+    private static final int SHARE_ALL = 7;
+    private static final int PERSISTENT = 2;
+
+    private final ServerHost host = new ServerHost(this, "smbd");
+    private List<String> zfs = List.of();
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ext4", "xfs", "btrfs", "zfs"})
+    void handlesAndLocksSurviveACrashAndAnOrderlyStop(String fileSystem) throws Exception {
+        assumeThat(PersistentHandles.lacks()).isEmpty();
+        createVolume(fileSystem);
+        atEnd(host::killServers);
+        SmbServer server = host.smbServer(
+                Samples.guestShare("vm", 1, "vm", Map.of(ContinuousShares.OPTION, "yes")),
+                Samples.smb("ordinary", 2, "vm"));
+        adapter("a").apply(server, call());
+        host.open();
+        Smb2 owner = connect("vm");
+        ByteBuffer exclusive = handle(create(owner, "exclusive", SHARE_NOTHING, request(1)));
+        ByteBuffer locked = handle(create(owner, "locked", SHARE_ALL, request(2)));
+        assertThat(lock(owner, locked)).isZero();
+
+        host.killServers();
+        Object device = Files.getAttribute(host.volume.resolve("vm"), "unix:dev");
+        moveToAnotherDevice(fileSystem);
+        assertThat(Files.getAttribute(host.volume.resolve("vm"), "unix:dev")).isNotEqualTo(device);
+
+        for (String appliance : List.of("b", "a")) {
+            adapter(appliance).apply(server, call());
+            assertThat(open(connect("vm"), "locked").getInt(8)).isEqualTo(FILE_NOT_AVAILABLE);
+
+            owner = connect("vm");
+            exclusive = handle(create(owner, "exclusive", SHARE_NOTHING, reclaim(exclusive, 1)));
+            locked = handle(create(owner, "locked", SHARE_ALL, reclaim(locked, 2)));
+            assertThat(write(owner, exclusive)).isZero();
+            assertThat(write(owner, locked)).isZero();
+            for (String share : List.of("vm", "ordinary")) {
+                Smb2 rival = connect(share);
+                assertThat(open(rival, "exclusive").getInt(8)).isEqualTo(SHARING_VIOLATION);
+                assertThat(lock(rival, handle(open(rival, "locked")))).isEqualTo(LOCK_NOT_GRANTED);
+            }
+            adapter(appliance).revert(server, Facts.NOTHING, call());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"yes", "no"})
+    void turningItOffReleasesTheHandles(String otherIsContinuous) throws Exception {
+        assumeThat(PersistentHandles.lacks()).isEmpty();
+        host.createFiles();
+        Share other = Samples.guestShare("two", 2, "two", Map.of(ContinuousShares.OPTION, otherIsContinuous));
+        SmbServer on =
+                host.smbServer(Samples.guestShare("one", 1, "one", Map.of(ContinuousShares.OPTION, "yes")), other);
+        adapter("a").apply(on, call());
+        host.open();
+        handle(create(connect("one"), "exclusive", SHARE_NOTHING, request(1)));
+
+        adapter("a").apply(host.smbServer(Samples.smb("one", 1, "one"), other), call());
+        adapter("a").apply(on, call());
+
+        assertThat(open(connect("one"), "exclusive").getInt(8)).isZero();
+    }
+
+    private SmbServerAdapter adapter(String appliance) {
+        return new SmbServerAdapter(EXEC, host.servers(appliance));
+    }
+
+    /** Where possible, the shared directory is a dataset or subvolume. */
+    private void createVolume(String fileSystem) throws Exception {
+        if (fileSystem.equals("zfs")) {
+            zfs = ZfsDaemon.start(this, "a").within();
+            run(zfs, "zpool", "create", "-m", "/vol", "-R", dir, "tank", sparseFile(dir.resolve("vol.img"), 128 << 20));
+            run(zfs, "zfs", "create", "tank/vm");
+        } else {
+            mountNew("vol", fileSystem, 320);
+            sh(fileSystem.equals("btrfs") ? "btrfs subvolume create vol/vm" : "mkdir vol/vm");
+        }
+        ServerHost.forEveryone(host.volume.resolve("vm"));
+    }
+
+    /** Other mounts take the device numbers that the volume had. */
+    private void moveToAnotherDevice(String fileSystem) throws Exception {
+        String occupy = "for n in $(seq 20); do mount --mkdir -t tmpfs none other$n; done";
+        if (fileSystem.equals("zfs")) {
+            run(zfs, "zpool", "export", "tank");
+            sh(occupy);
+            run(zfs, "zpool", "import", "-d", dir, "-R", dir, "tank");
+        } else {
+            String device = sh("losetup --find --show vol.img");
+            Mounts.unmount(EXEC, host.volume, call());
+            sh(occupy + "; blockdev --flushbufs $0; mount $0 vol", device);
+        }
+    }
+
+    private Smb2 connect(String share) throws Exception {
+        Smb2 client = host.client.call(() -> new Smb2(InetAddress.getByName(ServerHost.ADDRESS), 445, 20_000), call());
+        atEnd(client::close);
+        assertThat(client.tree(ServerHost.ADDRESS, share)).isZero();
+        return client;
+    }
+
+    /** MS-SMB2 2.2.13.2.11. */
+    private static ByteBuffer request(int guid) {
+        return context("DH2Q", buffer(32).putInt(4, PERSISTENT).putInt(16, guid));
+    }
+
+    /** MS-SMB2 2.2.13.2.12. */
+    private static ByteBuffer reclaim(ByteBuffer handle, int guid) {
+        return context("DH2C", buffer(36).put(0, handle, 0, 16).putInt(16, guid).putInt(32, PERSISTENT));
+    }
+
+    private static ByteBuffer context(String name, ByteBuffer data) {
+        ByteBuffer context = buffer(24 + data.capacity());
+        context.putShort(4, (short) 16).putShort(6, (short) 4).put(16, name.getBytes(StandardCharsets.US_ASCII));
+        return context.putShort(10, (short) 24).putInt(12, data.capacity()).put(24, data, 0, data.capacity());
+    }
+
+    private static ByteBuffer open(Smb2 client, String name) throws IOException {
+        return create(client, name, SHARE_ALL, buffer(0));
+    }
+
+    /** Opens or creates a file for reading and writing (MS-SMB2 2.2.13). */
+    private static ByteBuffer create(Smb2 client, String name, int sharing, ByteBuffer context) throws IOException {
+        byte[] path = name.getBytes(StandardCharsets.UTF_16LE);
+        int at = 56 + 32;
+        int size = context.capacity();
+        ByteBuffer create = buffer(at + size).putShort(0, (short) 57).putInt(4, 2);
+        create.putInt(24, 0x12019f).putInt(32, sharing).putInt(36, 3);
+        create.putShort(44, (short) (64 + 56)).putShort(46, (short) path.length).put(56, path);
+        create.putInt(48, size == 0 ? 0 : 64 + at).putInt(52, size).put(at, context, 0, size);
+        return client.exchange((short) 5, create);
+    }
+
+    private static ByteBuffer handle(ByteBuffer reply) {
+        assertThat(reply.getInt(8)).as(Smb2.words(reply.getInt(8))).isZero();
+        return reply.slice(128, 16);
+    }
+
+    /** Tries to lock the first byte exclusively (MS-SMB2 2.2.26). */
+    private static int lock(Smb2 client, ByteBuffer handle) throws IOException {
+        ByteBuffer lock = buffer(48).putShort(0, (short) 48).putShort(2, (short) 1);
+        return client.exchange(
+                        (short) 10, lock.put(8, handle, 0, 16).putLong(32, 1).putInt(40, 0x12))
+                .getInt(8);
+    }
+
+    /** Writes the first byte (MS-SMB2 2.2.21). */
+    private static int write(Smb2 client, ByteBuffer handle) throws IOException {
+        ByteBuffer write = buffer(49).putShort(0, (short) 49).putShort(2, (short) (64 + 48));
+        return client.exchange((short) 9, write.putInt(4, 1).put(16, handle, 0, 16))
+                .getInt(8);
+    }
+
+    private static ByteBuffer buffer(int size) {
+        return ByteBuffer.allocate(size).order(ByteOrder.LITTLE_ENDIAN);
+    }
+}

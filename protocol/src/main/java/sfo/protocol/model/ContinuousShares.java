@@ -1,0 +1,37 @@
+package sfo.protocol.model;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** SMB shares whose open files and locks survive a move or a failover, through Samba's persistent handles. */
+public final class ContinuousShares {
+    /** A member without this plugin serves them as ordinary shares. */
+    public static final String PLUGIN = "ContinuousShares";
+
+    /** The key in {@link Share#options}, which is also Samba's parameter. */
+    public static final String OPTION = "continuous availability";
+
+    private ContinuousShares() {}
+
+    public static boolean isOne(Share share) {
+        return isTrue(share.options().getOrDefault(OPTION, "no"));
+    }
+
+    public static boolean anyIn(List<Share> shares) {
+        return shares.stream().anyMatch(ContinuousShares::isOne);
+    }
+
+    /** An option of the share with which Samba would not keep its handles. */
+    public static Optional<String> conflictingOption(Share share) {
+        return Stream.of("durable handles", "oplocks", "level2 oplocks", "posix locking")
+                .filter(share.options()::containsKey)
+                .filter(key -> isTrue(share.options().getOrDefault(key, "")) == key.equals("posix locking"))
+                .findFirst();
+    }
+
+    private static boolean isTrue(String value) {
+        return List.of("yes", "true", "on", "1").contains(value.toLowerCase(Locale.ROOT));
+    }
+}
