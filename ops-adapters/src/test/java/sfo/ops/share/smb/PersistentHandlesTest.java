@@ -64,7 +64,7 @@ class PersistentHandlesTest extends Sandbox {
 
             owner = connect("vm");
             exclusive = handle(create(owner, "exclusive", SHARE_NOTHING, reclaim(exclusive, 1)));
-            locked = handle(create(owner, "locked", SHARE_ALL, reclaim(locked, 2)));
+            locked = handle(create(owner, "locked", SHARE_ALL, asLinux(reclaim(locked, 2))));
             assertThat(write(owner, exclusive)).isZero();
             assertThat(write(owner, locked)).isZero();
             for (String share : List.of("vm", "ordinary")) {
@@ -140,6 +140,14 @@ class PersistentHandlesTest extends Sandbox {
     /** MS-SMB2 2.2.13.2.12. */
     private static ByteBuffer reclaim(ByteBuffer handle, int guid) {
         return context("DH2C", buffer(36).put(0, handle, 0, 16).putInt(16, guid).putInt(32, PERSISTENT));
+    }
+
+    /** Linux adds a request for the file's ID to every open. */
+    private static ByteBuffer asLinux(ByteBuffer reclaim) {
+        return buffer(64 + 24)
+                .put(0, reclaim, 0, reclaim.capacity())
+                .putInt(0, 64)
+                .put(64, context("QFid", buffer(0)), 0, 24);
     }
 
     private static ByteBuffer context(String name, ByteBuffer data) {

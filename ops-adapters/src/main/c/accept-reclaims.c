@@ -1,0 +1,54 @@
+/*
+ * Lets Linux clients reclaim their persistent handles.
+ *
+ * Linux ends every open with a request for the file's ID (QFid), and Samba 4.25 answers a reclaim (DH2C) that has such
+ * a context with "not found". The client would open the file again, while its old handle blocks the file and its locks.
+ * It does not need the ID, so this library hides that context.
+ *
+ * Requests may be signed or encrypted, so the replaced function is Samba's parser and not recvmsg. It works on the wire
+ * format (MS-SMB2 2.2.13.2), and on none of Samba's data structures.
+ */
+#include "interpose.h"
+
+#include <endian.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+struct bytes {
+    uint8_t *data;
+    size_t length;
+};
+
+/* The beginning of a context whose name follows its header. */
+struct __attribute__((packed)) context {
+    uint32_t next;
+    uint16_t name_offset, name_length, reserved, data_offset;
+    uint32_t data_length;
+    char name[4];
+};
+
+static bool is_named(const struct context *context, const char *name) {
+    return le16toh(context->name_length) == sizeof context->name && memcmp(context->name, name, sizeof context->name) == 0;
+}
+
+/* The DH2C context, if only QFid follows it. */
+static struct context *find_reclaim(struct bytes contexts) {
+    struct context *previous = NULL;
+    for (uint64_t at = 0; at + sizeof(struct context) <= contexts.length; at += le32toh(previous->next)) {
+        struct context *context = (struct context *) (contexts.data + at);
+        if (context->next == 0) return previous && is_named(previous, "DH2C") && is_named(context, "QFid") ? previous : NULL;
+        previous = context;
+    }
+    return NULL;
+}
+
+uint32_t smb2_create_blob_parse(void *memory, struct bytes contexts, void *parsed) {
+    struct context *reclaim = find_reclaim(contexts);
+    uint32_t next = reclaim ? reclaim->next : 0;
+    if (reclaim) reclaim->next = 0;
+    uint32_t status = REAL(smb2_create_blob_parse)(memory, contexts, parsed);
+    /* Samba may verify the request's signature again. */
+    if (reclaim) reclaim->next = next;
+    return status;
+}
