@@ -33,8 +33,10 @@ enum {
     QUIET = 200,
     /* The same after an encrypted reply that may be an interim one. */
     QUIET_IF_UNSURE = 1000,
-    /* Until then only reads and writes are stopped. They make the client reopen the file, which an fsync needs. */
-    DATA_ONLY = 400,
+    /* Until then only writes are stopped. They make the client reopen the file, which an fsync needs. */
+    WRITES_ONLY = 400,
+    /* Reads are the last resort, because Linux 6.12 repeats only those that go through its cache. */
+    READS_PASS = 1400,
     /* SmbClients waits a little longer than this. */
     LIMIT = 2000,
     /* New connections are answered again after this time, in case the agent has died. */
@@ -117,14 +119,14 @@ static bool passes_plain(const struct msghdr *reply) {
     if (command == READ || command == WRITE) {
         /* An interim reply carries credits, which the client's other requests need. */
         if (interim) return true;
-        if (alone && has_drained_for(0)) return false;
+        if (alone && has_drained_for(command == READ ? READS_PASS : 0)) return false;
     } else if (interim) {
         unfinished++;
     } else {
         if (field(reply, AT_FLAGS) & FLAG_ASYNC && unfinished > 0) unfinished--;
         if (command == CREATE && field(reply, AT_CREATE_ACTION) == FILE_CREATED) last_creation = now();
         bool whole_close = command == CLOSE && alone && !(field(reply, AT_FLAGS) & FLAG_RELATED);
-        if (has_drained_for(DATA_ONLY) && (whole_close || (command == CREATE && is_lookup(reply)))) return false;
+        if (has_drained_for(WRITES_ONLY) && (whole_close || (command == CREATE && is_lookup(reply)))) return false;
     }
     busy_until = now() + QUIET;
     return true;
@@ -132,7 +134,7 @@ static bool passes_plain(const struct msghdr *reply) {
 
 /* The same for a reply of which only the size is known. */
 static bool passes_encrypted(size_t size) {
-    if ((size == WRITE_SIZE && has_drained_for(0)) || (size == CLOSE_SIZE && has_drained_for(DATA_ONLY))) return false;
+    if ((size == WRITE_SIZE && has_drained_for(0)) || (size == CLOSE_SIZE && has_drained_for(WRITES_ONLY))) return false;
     busy_until = now() + (size == ERROR_SIZE ? QUIET_IF_UNSURE : QUIET);
     return true;
 }

@@ -29,6 +29,7 @@ class SmbClientsIT extends Scenario {
     """;
 
     private final Applications applications = new Applications();
+    private List<RunningClient> programs = List.of();
 
     @Test
     void inMovesUndosAndChanges() {
@@ -37,7 +38,7 @@ class SmbClientsIT extends Scenario {
         KernelClient client = KernelClient.boot(cluster, 1);
         Mount guest = client.mount(Protocol.SMB, "d", "guest");
         Mount withoutLeases = client.mount(Protocol.SMB, "s", "nosharesock");
-        List<RunningClient> programs = List.of(
+        programs = List.of(
                 guest.start(Program.GIT, Duration.ZERO),
                 guest.start(Program.CREATE, Duration.ZERO),
                 guest.start(Program.APPEND),
@@ -72,6 +73,9 @@ class SmbClientsIT extends Scenario {
     }
 
     private void run(Node node, String command, String... arguments) {
-        applications.observe(command, System.out::println, () -> node.sfo.must(command, arguments));
+        applications.observe(command, System.out::println, () -> {
+            node.sfo.must(command, arguments);
+            programs.forEach(RunningClient::awaitWrite);
+        });
     }
 }

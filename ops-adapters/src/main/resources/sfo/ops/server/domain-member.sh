@@ -28,8 +28,9 @@ case $verb in
 join) PASSWD_FD=0 exec net --configfile="$conf" ads join --user="$1" ;;
 serve)
     mkdir -p /run/samba
+    # GuestOwner.java explains the cache time.
     # no child of smbd: the agent is told of its end
-    winbindd=$(winbindd --foreground --no-process-group --configfile="$conf" >&2 & echo $!)
+    winbindd=$(winbindd --foreground --no-process-group --option="idmap cache time=302400000" --configfile="$conf" >&2 & echo $!)
     # smbd asks it as it starts
     until [ -S /run/samba/winbindd/pipe ]; do
         kill -0 "$winbindd"

@@ -332,7 +332,7 @@ public final class SagaRules {
     public static boolean drainsBefore(SagaState state, Step step, boolean released) {
         return step.resource() instanceof Resource.OpenInterface
                 && !released
-                && !state.attempts().containsKey(step.id())
+                && state.attempts().getOrDefault(step.id(), 0) == 0
                 && state.undo().filter(undo -> !undo.force()).isPresent();
     }
 

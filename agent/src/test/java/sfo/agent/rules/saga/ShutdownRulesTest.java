@@ -11,6 +11,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import sfo.agent.rules.Sample;
 import sfo.protocol.events.SagaEvent;
@@ -44,6 +46,24 @@ class ShutdownRulesTest {
         assertThat(ShutdownRules.stops(done(PLAN.steps().subList(0, 2))))
                 .extracting(stop -> stop.step().id())
                 .containsExactly("storage.mount.tank");
+    }
+
+    @Test
+    void clientsAreDrainedOnlyBeforeTheAddressClosesInAPlannedHandover() {
+        SagaState serving = done(PLAN.steps());
+        Function<Boolean, SagaState> moving = force -> serving.apply(
+                new SagaEvent.UndoRequested(serving.ordinal() + 1, "a", "root", "", Instant.EPOCH, true, force));
+
+        assertThat(drained(moving.apply(false), false)).containsExactly("open.fo0");
+        assertThat(drained(moving.apply(false), true)).isEmpty();
+        assertThat(drained(moving.apply(true), false)).isEmpty();
+        assertThat(drained(serving, false)).isEmpty();
+    }
+
+    private static Stream<String> drained(SagaState state, boolean released) {
+        return PLAN.steps().stream()
+                .filter(step -> SagaRules.drainsBefore(state, step, released))
+                .map(Step::id);
     }
 
     private static SagaState done(List<Step> steps) {

@@ -24,16 +24,14 @@ final class ConfChange {
     /** The sections' parameters, without those whose change needs neither a restart nor a new connection. */
     private static Map<String, Map<String, String>> parse(String config) {
         Map<String, Map<String, String>> sections = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        SmbConf.sections(config.replace(SmbConf.NO_DIRECTORY_LEASES, "").replace(SmbConf.NO_ID_CACHE, ""))
-                .forEach((name, text) -> {
-                    Map<String, String> parameters = new TreeMap<>();
-                    PreviousVersions.without(text)
-                            .lines()
-                            .map(line -> line.split("=", 2))
-                            .forEach(parts ->
-                                    parameters.put(parts[0].strip(), parts.length > 1 ? parts[1].strip() : ""));
-                    sections.put(name, parameters);
-                });
+        SmbConf.sections(config.replace(SmbConf.NO_DIRECTORY_LEASES, "")).forEach((name, text) -> {
+            Map<String, String> parameters = new TreeMap<>();
+            PreviousVersions.without(text)
+                    .lines()
+                    .map(line -> line.split("=", 2))
+                    .forEach(parts -> parameters.put(parts[0].strip(), parts.length > 1 ? parts[1].strip() : ""));
+            sections.put(name, parameters);
+        });
         return sections;
     }
 

@@ -36,12 +36,6 @@ public final class SmbConf {
     /** Samba has this setting only for the whole server, and applies it to the next open after a reload. */
     static final String NO_DIRECTORY_LEASES = "    smb3 directory leases = no\n";
 
-    /**
-     * The cache would map the guest account's files to the SID of Guest, which an anonymous session does not have. That
-     * session could then not write to what it has created. Without the cache, they map to a SID that all guests have.
-     */
-    static final String NO_ID_CACHE = "    idmap cache time = 0\n";
-
     private static final Pattern RESERVED = Pattern.compile("(?i)globals?|printers|ipc\\$");
 
     private SmbConf() {}
@@ -98,9 +92,7 @@ public final class SmbConf {
         if (!server.mixed().isEmpty() && InstalledModules.hasDirectoryLeases()) {
             out.append(NO_DIRECTORY_LEASES);
         }
-        if (server.shares().stream().anyMatch(Share::guest)) {
-            out.append(NO_ID_CACHE);
-        }
+
         boolean persistent = PersistentHandles.areUsedFor(server.shares());
         out.append(persistent ? PersistentHandles.GLOBAL : "");
         Set<String> mixed = Set.copyOf(server.mixed());

@@ -187,8 +187,8 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         Path conf = server.file(CONF);
         RunFiles.write(conf, ConfChange.withResets(config, RunFiles.read(conf)));
         exec.tell(call, "smbcontrol", "-s", conf.toString(), "all", "reload-config");
-        if (config.contains(SmbConf.NO_ID_CACHE) && !loaded.contains(SmbConf.NO_ID_CACHE)) {
-            exec.need(call, "net", "-s", conf.toString(), "cache", "flush");
+        if (GuestOwner.isNeeded(config) && !GuestOwner.isNeeded(loaded)) {
+            GuestOwner.map(exec, server, call);
         }
         disconnectAffected(server, change, call);
         if (!there.equals(loaded)) {
@@ -220,24 +220,30 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
     private void start(Server server, String config, SmbServer resource, Call call) throws HostException {
         servers.stop(server, GRACE, call);
         SmbConf.write(server, config);
+        List<Preload> libraries = new ArrayList<>(List.of(Preload.DRAIN_CLIENTS));
         List<String> command =
                 new ArrayList<>(DomainMember.isOne(config) ? DomainMember.script(servers, server, "serve") : List.of());
         if (config.contains(PersistentHandles.GLOBAL)) {
             PersistentHandles.linkDatabases(server, resource);
+            libraries.add(Preload.ACCEPT_RECLAIMS);
             command.addAll(PersistentHandles.prepareMtab(servers, server, resource));
         } else {
             PersistentHandles.discard(resource);
         }
         boolean synced = config.contains(Preload.SYNCED);
-        command.addAll(Preload.prepare(
-                servers,
-                server,
-                synced ? List.of(Preload.DRAIN_CLIENTS, Preload.SYNC_CHANGES) : List.of(Preload.DRAIN_CLIENTS)));
+        if (synced) {
+            libraries.add(Preload.SYNC_CHANGES);
+        }
+        command.addAll(Preload.prepare(servers, server, libraries));
         command.addAll(List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF)));
+        command.add(GuestOwner.KEEP_MAPPING);
         servers.start(server, PORT, command, visibleDirectories(resource), call);
         Call rest = servers.whileBusy(server, call, wait -> servers.awaitListening(server, PORT, wait));
         if (synced) {
             Preload.requireSynced(servers, server, rest);
+        }
+        if (GuestOwner.isNeeded(config)) {
+            GuestOwner.map(exec, server, rest);
         }
         RunFiles.write(server.file(LOADED), config);
     }

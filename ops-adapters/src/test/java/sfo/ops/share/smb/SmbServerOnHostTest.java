@@ -212,7 +212,7 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
 
     @ParameterizedTest
     @ValueSource(ints = {100, 1000})
-    void manySharesNeedOneCommand(int count) throws Exception {
+    void manySharesNeedNoMoreCommands(int count) throws Exception {
         Share[] many = IntStream.rangeClosed(1, count)
                 .mapToObj(i -> smb("share" + i, i, "one"))
                 .toArray(Share[]::new);
@@ -223,7 +223,7 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
         });
         new SmbServerAdapter(exec, new GroupServers(exec, dir.resolve("a"))).apply(host.smbServer(many), call());
         new AnsweringSharesAdapter(exec).apply(new AnsweringShares(host.group, List.of(many), ADDRESS), call());
-        assertThat(commands).as("commands, however many shares").hasValue(1);
+        assertThat(commands).as("commands, however many shares").hasValue(2);
     }
 
     private String sid(String conf) throws HostException {

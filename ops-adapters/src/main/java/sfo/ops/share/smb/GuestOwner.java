@@ -1,0 +1,29 @@
+package sfo.ops.share.smb;
+
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.server.GroupServers.Server;
+
+/**
+ * Lets anonymous clients write to what they have created. When Samba starts, it caches the SID of Guest as the owner of
+ * the files of nobody. An anonymous session lacks that SID, but every kind of guest has the SID of the Unix user.
+ */
+final class GuestOwner {
+    /** Samba would replace the mapping when its own entry expires, after a week. This is 500 weeks. */
+    static final String KEEP_MAPPING = "--option=idmap cache time=302400000";
+
+    private static final int NOBODY = 65534;
+
+    private GuestOwner() {}
+
+    static boolean isNeeded(String config) {
+        return config.contains("    guest ok = yes\n");
+    }
+
+    /** Call it when the server listens. The cache ends with the server. */
+    static void map(Exec exec, Server server, Call call) throws HostException {
+        String conf = server.file("smb.conf").toString();
+        exec.need(call, "net", "-s", conf, "cache", "add", "IDMAP/UID2SID/" + NOBODY, "S-1-22-1-" + NOBODY, "+500w");
+    }
+}
