@@ -1,23 +1,18 @@
 package sfo.it.cluster.installed;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import sfo.it.cluster.NamespaceCluster;
 import sfo.it.cluster.Unchecked;
 import sfo.it.cluster.machine.UserModeLinux;
-import sfo.ops.exec.Exec;
 
 /** Boots a copy of a disk of {@code it-tests/bin/machine-image}. Its console shows the journal. */
 final class DebianMachine extends UserModeLinux {
     private static final int MEMORY_MEBIBYTES = 1024;
-    private static final Duration IMAGE_LIMIT = Duration.ofMinutes(20);
 
     private static final String PACKAGES =
             "samba, drbd-utils, dmsetup, nfs-ganesha, nfs-ganesha-vfs, rpcbind, libnfs-utils, tgt, xfsprogs, btrfs-progs, wireguard-tools";
@@ -37,15 +32,7 @@ final class DebianMachine extends UserModeLinux {
 
     private Image image() {
         if (image == null) {
-            Exec.Output built = LOCAL.exec(
-                    IMAGE_LIMIT,
-                    List.of(
-                            Distribution.CHECKOUT + "/it-tests/bin/machine-image",
-                            "13",
-                            Distribution.dependencies() + ", " + PACKAGES),
-                    "");
-            assertThat(built.ok()).as("machine-image: %s", built).isTrue();
-            List<String> paths = built.out().lines().toList();
+            List<String> paths = Distribution.buildImage("machine-image", 13, PACKAGES);
             image = new Image(paths.get(0), paths.get(1));
         }
         return image;

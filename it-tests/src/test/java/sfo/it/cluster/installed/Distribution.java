@@ -1,8 +1,14 @@
 package sfo.it.cluster.installed;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
+
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import sfo.it.cluster.Shell;
 import sfo.it.cluster.machine.UserModeLinux;
+import sfo.ops.exec.Exec;
 
 /** The files that the Maven profile {@code dist} builds. */
 public final class Distribution {
@@ -13,11 +19,28 @@ public final class Distribution {
             .strip();
 
     public static final Path PACKAGE = CHECKOUT.resolve("agent/target/simple-failover_" + VERSION + "_amd64.deb");
+    public static final Path TARBALL =
+            CHECKOUT.resolve("agent/target/simple-failover-" + VERSION + "-linux-amd64.tar.gz");
+
+    private static final Duration IMAGE_LIMIT = Duration.ofMinutes(20);
 
     private Distribution() {}
 
+    static void assumeBuilt() {
+        assumeThat(PACKAGE).as("the package; add -Pdist to build it").exists();
+    }
+
+    /** Runs a script of {@code it-tests/bin} that builds a system for the package, and returns the paths that it prints. */
+    static List<String> buildImage(String script, int debian, String packages) {
+        List<String> argv =
+                List.of(CHECKOUT + "/it-tests/bin/" + script, String.valueOf(debian), dependencies() + ", " + packages);
+        Exec.Output built = Shell.LOCAL.exec(IMAGE_LIMIT, argv, "");
+        assertThat(built.ok()).as("%s: %s", script, built).isTrue();
+        return built.out().lines().toList();
+    }
+
     /** What apt would download with the package. The machines reach no mirror, so their image has it already. */
-    static String dependencies() {
+    private static String dependencies() {
         return Shell.LOCAL.output("dpkg-deb", "--show", "--showformat=${Depends}, ${Recommends}", PACKAGE.toString());
     }
 }

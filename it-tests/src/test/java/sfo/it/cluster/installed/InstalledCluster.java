@@ -25,9 +25,7 @@ public final class InstalledCluster extends MachineCluster {
     public static InstalledCluster create(ClusterSpec spec) throws Exception {
         UserModeLinux.assumePossible();
         assumeThat(Exec.find("debootstrap")).as("debootstrap").isPresent();
-        assumeThat(Distribution.PACKAGE)
-                .as("the package; add -Pdist to build it")
-                .exists();
+        Distribution.assumeBuilt();
         return new InstalledCluster(spec);
     }
 
@@ -50,12 +48,17 @@ public final class InstalledCluster extends MachineCluster {
                 .join();
     }
 
+    static void keepJournal(Node node) {
+        Path kept = UserModeLinux.TARGET
+                .resolve("journals")
+                .resolve(node.home().resolveSibling("").getFileName());
+        Unchecked.run(() -> Files.writeString(Files.createDirectories(kept).resolve(node + ".log"), node.log()));
+    }
+
     @Override
     protected void destroy() {
         try {
-            Path kept = UserModeLinux.TARGET.resolve("journals").resolve(folder().getFileName());
-            nodes.forEach(node -> Unchecked.run(
-                    () -> Files.writeString(Files.createDirectories(kept).resolve(node + ".log"), node.log())));
+            nodes.forEach(InstalledCluster::keepJournal);
         } finally {
             super.destroy();
         }

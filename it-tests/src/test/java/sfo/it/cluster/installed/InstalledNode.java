@@ -73,15 +73,9 @@ public final class InstalledNode extends MachineNode {
         output("sh", "-ec", START, settings().toString());
     }
 
-    /** Zero if the agent does not run. */
-    public long agentPid() {
-        return Long.parseLong(
-                sh("systemctl show --value --property=MainPID sfo-agent").strip());
-    }
-
     @Override
     public boolean agentRuns() {
-        return hasPower() && agentPid() != 0;
+        return hasPower() && AgentUnit.pid(this) != 0;
     }
 
     @Override
@@ -89,13 +83,9 @@ public final class InstalledNode extends MachineNode {
         return !hasPower();
     }
 
-    /** An agent that the signal ends is not restarted, as on the other back ends. */
     @Override
     public void signalAgent(String signal) {
-        if (agentRuns()) {
-            sh("kill -" + signal + " " + agentPid()
-                    + (signal.matches("KILL|TERM") ? "; systemctl stop sfo-agent" : ""));
-        }
+        AgentUnit.signal(this, signal);
     }
 
     @Override

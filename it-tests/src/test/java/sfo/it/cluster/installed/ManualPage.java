@@ -8,7 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Shell;
@@ -17,8 +19,9 @@ import sfo.ops.exec.Exec;
 
 /** A page of the manual, whose commands a scenario runs in order, once each. Only placeholders are replaced. */
 public final class ManualPage {
-    private static final Pattern BLOCK = Pattern.compile("(?ms)^```console\n(.*?)^```");
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^```(console|hocon)\n(.*?)^```");
     private static final Pattern COMMAND = Pattern.compile("(?m)^([a-z]*)# (.*)");
+    private static final Pattern SETTINGS = Pattern.compile("# On (.*), append to (\\S+)\n");
     private static final Pattern TOKEN = Pattern.compile("(?m)^ *sfo join (\\S+)");
 
     /** @param host the name in the prompt */
@@ -31,9 +34,16 @@ public final class ManualPage {
     private ManualPage(String text) {
         this.text = text;
         for (MatchResult block : BLOCK.matcher(text).results().toList()) {
-            COMMAND.matcher(block.group(1).replaceAll("\\\\\n *", ""))
-                    .results()
-                    .forEach(line -> remaining.add(new Step(line.group(1), line.group(2))));
+            Matcher settings = SETTINGS.matcher(block.group(2));
+            if (block.group(1).equals("console")) {
+                COMMAND.matcher(block.group(2).replaceAll("\\\\\n *", ""))
+                        .results()
+                        .forEach(line -> remaining.add(new Step(line.group(1), line.group(2))));
+            } else if (settings.lookingAt()) {
+                for (String host : settings.group(1).split(" and ", -1)) {
+                    remaining.add(new Step(host, "cat >>" + settings.group(2) + " <<'END'\n" + block.group(2) + "END"));
+                }
+            }
         }
     }
 
@@ -51,6 +61,16 @@ public final class ManualPage {
     /** The steps that have not run yet. */
     public List<Step> steps() {
         return List.copyOf(remaining);
+    }
+
+    /** All steps, for a part whose prompts name no host. */
+    public String script() {
+        return remaining.stream().map(Step::command).collect(Collectors.joining("\n"));
+    }
+
+    /** The packages that the page installs with the product, separated by commas. */
+    public String packages() {
+        return find("apt install \\S+\\.deb (.*)", text).replace(" ", ", ");
     }
 
     /** Extends the members' commands as the table of the fast path in Getting started says. */

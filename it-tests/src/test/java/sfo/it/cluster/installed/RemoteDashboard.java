@@ -29,10 +29,12 @@ public final class RemoteDashboard {
     }
 
     /** Waits until a path can be read with the read token, and contains a text. */
-    public void await(String host, String path, String text) {
+    public void await(String host, String path, String text, String... curlOptions) {
+        String[] options = Stream.concat(Stream.of("--oauth2-bearer", readToken), Stream.of(curlOptions))
+                .toArray(String[]::new);
         Wait.until(
                 host + "/" + path + " shows " + text,
-                () -> request(host, path, "--oauth2-bearer", readToken),
+                () -> request(host, path, options),
                 reply -> reply.ok() && reply.out().contains(text));
     }
 
@@ -57,7 +59,7 @@ public final class RemoteDashboard {
                 "{" + fields + "}");
     }
 
-    private Exec.Output request(String host, String path, String... curlOptions) {
+    public Exec.Output request(String host, String path, String... curlOptions) {
         Stream<String> curl = Stream.of(
                 "curl",
                 "-sS",

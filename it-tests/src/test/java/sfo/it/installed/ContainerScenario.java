@@ -1,0 +1,45 @@
+package sfo.it.installed;
+
+import java.util.List;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.client.KernelClient;
+import sfo.it.cluster.client.Program;
+import sfo.it.cluster.client.Protocol;
+import sfo.it.cluster.installed.ContainerNode;
+import sfo.it.cluster.installed.ManualPage;
+
+/** The base of scenarios that set up Debian containers by a page of the manual, while a kernel client writes to the share. */
+@SuppressWarnings("NullAway.Init")
+abstract class ContainerScenario extends Scenario {
+    static final String GETTING_STARTED = "start/getting-started.md";
+
+    ManualPage page;
+    RunningClient writer;
+
+    /** Boots a and b, which have only the packages that the page names. A third version adds a witness without power. */
+    final void open(String path, int... debianVersions) {
+        page = ManualPage.read(path);
+        create(ContainerNode.cluster(page.packages(), debianVersions).groupName("g1"));
+        cluster.members().forEach(Node::boot);
+    }
+
+    /** Follows the page until a serves its share, and starts the writer. */
+    final void createShare() {
+        page.runThrough("sfo share create", cluster, client());
+        writer = KernelClient.boot(cluster, 1).mount(Protocol.SMB, "docs").start(Program.CREATE);
+        awaitWriteOn(a);
+    }
+
+    /** Also waits until the standby could take over. Unlike {@link Cluster#awaitReady}, it ignores a witness without power. */
+    final void awaitWriteOn(Node active) {
+        List<Node> running = cluster.nodes().stream().filter(Node::hasPower).toList();
+        running.forEach(node -> node.sfo.await("all agents are up", status -> status.membersUp() == running.size()));
+        active.sfo.awaitServing();
+        cluster.awaitMirrors(active, cluster.peerOf(active));
+        cluster.peerOf(active).sfo.awaitCheck();
+        writer.awaitWrite();
+    }
+}
