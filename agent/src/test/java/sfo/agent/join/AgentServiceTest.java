@@ -16,7 +16,7 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.control.Views.MemberView;
 import sfo.protocol.json.Json;
 
-/** A shell command stands in for systemctl. {@code it-tests/bin/check-systemd} uses the real one. */
+/** A shell command stands in for systemctl. {@code SystemdIT} uses the real one. */
 class AgentServiceTest {
     private static final Path SETTINGS = Path.of("/etc/sfo/sfo.conf");
     private static final String INSTALLED =
