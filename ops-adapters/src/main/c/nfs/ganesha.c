@@ -36,7 +36,8 @@
 #define LAST_FRAGMENT 0x80000000u
 
 /* A hold outlasts its lock, so that a database does not cause a flush for each transaction. */
-enum { LINGER_SECONDS = 3, DRAIN_MILLISECONDS = 1000, TICK_MICROSECONDS = 100000, MOST_DESCRIPTORS = 1 << 20 };
+enum { LINGER_SECONDS = 3, DRAIN_MILLISECONDS = 1000, LONGEST_DRAIN_SECONDS = 10 };
+enum { TICK_MICROSECONDS = 100000, MOST_DESCRIPTORS = 1 << 20 };
 
 /* From the server's interface for file system modules. */
 enum { ERR_FSAL_IN_GRACE = 10095 };
@@ -50,7 +51,7 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 /* Keeps the server's grace period from ending while a reclaim that relies on it is admitted. */
 static pthread_mutex_t transition = PTHREAD_MUTEX_INITIALIZER;
 static atomic_bool started, stopping, grace_over, server_in_grace = true;
-static atomic_int requests_in_flight, reclaims_in_flight;
+static atomic_int requests_in_flight, changes_in_flight, reclaims_in_flight;
 /* The server's directories of current and of previous client records. */
 static char records[PATH_MAX], old_records[PATH_MAX];
 
@@ -179,7 +180,24 @@ static bool is_reserved(uint64_t file, const struct client *except) {
     return client;
 }
 
+/* Before a planned move, the agent has changes of names held back, so that none loses its reply. See NfsDrain. */
+static bool is_draining(void) {
+    char path[PATH_MAX];
+    return access(join_path(path, run_directory, "draining"), F_OK) == 0;
+}
+
+static void advance_drain(void) {
+    static double since;
+    char path[PATH_MAX];
+    since = !is_draining() ? 0 : since ? since : seconds_now();
+    if (!since) return;
+    if (changes_in_flight == 0) close(creat(join_path(path, run_directory, "drained"), 0644));
+    /* The move was given up. */
+    if (seconds_now() - since > LONGEST_DRAIN_SECONDS) unlink(join_path(path, run_directory, "draining"));
+}
+
 static void tick(void) {
+    advance_drain();
     pthread_mutex_lock(&mutex);
     if (!grace_over && (grace_over = is_grace_over())) stop_waiting();
     maintain_holds(LINGER_SECONDS);
@@ -236,8 +254,20 @@ static struct client *requester(void) {
 
 static void end_request(void) {
     if (current.in_flight) reclaims_in_flight--;
+    if (current.request.action == CHANGE_NAME) changes_in_flight--;
     if (current.counted) requests_in_flight--;
     current = (struct execution){0};
+}
+
+/* The request is counted before the check, so a drain that sees no request misses none. */
+static void await_admission(const struct request *request) {
+    for (end_request();; usleep(TICK_MICROSECONDS)) {
+        current = (struct execution){.request = *request, .counted = true};
+        requests_in_flight++;
+        if (request->action == CHANGE_NAME) changes_in_flight++;
+        if (!stopping && !(request->action == CHANGE_NAME && is_draining())) return;
+        end_request();
+    }
 }
 
 static void admit_open(struct client *client) {
@@ -277,13 +307,7 @@ static bool may_unlock_reserved_file(void) {
 static void begin_request(int fd, const struct sockaddr *sender, uint8_t *message, size_t size) {
     struct request request;
     if (!started || !read_request(message, size, &request)) return;
-    end_request();
-    current = (struct execution){.request = request, .counted = true};
-    requests_in_flight++;
-    while (stopping) {
-        end_request();
-        pause();
-    }
+    await_admission(&request);
     if (request.v3) {
         struct sockaddr_storage peer;
         socklen_t length = sizeof peer;

@@ -12,6 +12,9 @@ enum {
     PUTROOTFH = 24, RESTOREFH = 31, SAVEFH = 32, SETCLIENTID_CONFIRM = 36, CREATE_SESSION = 43, SEQUENCE = 53,
     RECLAIM_COMPLETE = 58,
 };
+enum { CREATE = 6, LINK = 11, REMOVE = 28, RENAME = 29 };
+/* SYMLINK, MKNOD, REMOVE, RMDIR and RENAME lie between these. */
+enum { NFS3_MKDIR = 9, NFS3_LINK = 15 };
 enum { NO_CREATE = 0, CLAIM_PREVIOUS = 1, CLAIM_FH = 4, NO_DELEGATION = 0 };
 enum { READ_LT = 1, READW_LT = 3 };
 enum { WORD = 4 };
@@ -98,6 +101,10 @@ static enum action read_compound(struct reader *in, struct request *request) {
         case LOCKT: return TEST_LOCK;
         case LOCKU:
         case CLOSE: return UNLOCK_FILE;
+        case CREATE:
+        case LINK:
+        case REMOVE:
+        case RENAME: return CHANGE_NAME;
         case RECLAIM_COMPLETE: return number(in) /* rca_one_fs */ ? OTHER : COMPLETE_RECLAIM;
         default: return OTHER;
         }
@@ -138,6 +145,7 @@ bool read_request(const uint8_t *message, size_t size, struct request *request) 
     skip_authentication(&in);
     *request = (struct request){0};
     if (program == NFS_PROGRAM && version == 4 && procedure == COMPOUND) request->action = read_compound(&in, request);
+    if (program == NFS_PROGRAM && version == 3 && procedure >= NFS3_MKDIR && procedure <= NFS3_LINK) request->action = CHANGE_NAME;
     if (program == NLM_PROGRAM && version == 4) request->action = read_nlm(&in, procedure, request);
     if (in.truncated) *request = (struct request){0};
     return true;

@@ -15,6 +15,8 @@ enum action {
     TEST_LOCK,
     UNLOCK_FILE,
     COMPLETE_RECLAIM,
+    /* A removal, a rename or the like, which fails if it is executed twice. */
+    CHANGE_NAME,
 };
 
 struct request {

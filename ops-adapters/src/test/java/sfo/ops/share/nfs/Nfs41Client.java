@@ -25,6 +25,7 @@ final class Nfs41Client implements AutoCloseable {
     private static final int OPEN = 18;
     private static final int PUTFH = 22;
     private static final int PUTROOTFH = 24;
+    private static final int REMOVE = 28;
     private static final int EXCHANGE_ID = 42;
     private static final int CREATE_SESSION = 43;
     private static final int SEQUENCE = 53;
@@ -102,6 +103,11 @@ final class Nfs41Client implements AutoCloseable {
         deny = earlier.deny;
         // CLAIM_PREVIOUS, without a delegation
         return openHandle(1, 0);
+    }
+
+    int remove(String export, String file) throws IOException {
+        call(3, out -> put(put(out, PUTROOTFH, LOOKUP).text(export), REMOVE).text(file));
+        return status;
     }
 
     int unlockAndClose() throws IOException {

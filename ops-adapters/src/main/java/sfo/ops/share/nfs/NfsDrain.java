@@ -1,0 +1,30 @@
+package sfo.ops.share.nfs;
+
+import java.nio.file.Files;
+import java.time.Duration;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.server.GroupServers;
+import sfo.ops.server.GroupServers.Server;
+import sfo.ops.server.Preload;
+import sfo.ops.server.RunFiles;
+
+/** A client repeats a request whose reply was lost, and a repeated removal or rename fails on the next server. */
+public final class NfsDrain {
+    private static final Duration LIMIT = Duration.ofSeconds(1);
+
+    private NfsDrain() {}
+
+    /** Makes NFS-Ganesha answer the requests of that kind that it has begun, and begin no others for some seconds. */
+    public static void beforeMove(GroupServers servers, String group, Call call) throws HostException {
+        Server server = servers.server(group, "nfs");
+        if (Preload.GANESHA_RECOVERY.isLoadedIn(servers, server)) {
+            RunFiles.delete(server.file("drained"));
+            RunFiles.write(server.file("draining"), "");
+            Call wait = call.atMost(LIMIT);
+            while (!Files.exists(server.file("drained")) && !wait.left().isZero()) {
+                RunFiles.pause();
+            }
+        }
+    }
+}
