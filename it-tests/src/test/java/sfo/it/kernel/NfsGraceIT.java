@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Scenario;
@@ -49,6 +50,7 @@ class NfsGraceIT extends Scenario {
             programs.addAll(List.of(v3.start(program), v4.start(program)));
         }
         busy.sh("exec 9>>" + v3.path() + "/locked3; flock 9; setsid -f sleep infinity >/dev/null 2>&1");
+        HeldLock held = new HeldLock(busy, Cluster.ADDRESS);
         other.mount(Protocol.NFS4, "n");
 
         withoutErrors("changes of exports", () -> {
@@ -83,7 +85,7 @@ class NfsGraceIT extends Scenario {
         busy.sh("flock -n 9 9>>" + v4.path() + "/locked4");
         assertThat(busy.sh("flock -n -E 77 9 9>>" + v4.path() + "/locked3 || echo $?"))
                 .isEqualTo("77\n");
-        assertThat(busy.sh("dmesg")).doesNotContainPattern("lost \\d+ locks|[Ll]ock reclaim failed|failed to reclaim");
+        held.assertHeld();
         programs.forEach(RunningClient::assertNothingLost);
     }
 
