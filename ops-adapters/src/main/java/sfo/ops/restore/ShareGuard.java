@@ -94,7 +94,10 @@ final class ShareGuard<R extends Resource> extends Guard<R> {
             paths.add(Path.of(smb.state(), "private/msg.sock", pid));
         } else if (resource instanceof NfsServer nfs) {
             addShares(nfs.shares(), nfs.mounts(), paths);
-            paths.add(Path.of(nfs.state(), nfs.kernel() ? "nfsdcld/main.sqlite" : "statd/current"));
+            paths.add(Path.of(nfs.state(), "statd/current"));
+            if (nfs.kernel()) {
+                paths.add(Path.of(nfs.state(), "nfsdcld/main.sqlite"));
+            }
         }
         try {
             opened.record(paths);
