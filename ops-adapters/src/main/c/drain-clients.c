@@ -45,6 +45,7 @@ enum {
 
 enum { CREATE = 5, CLOSE = 6, READ = 8, WRITE = 9, CHANGE_NOTIFY = 15, QUERY_INFO = 16 };
 enum { AT_STATUS = 8, AT_COMMAND = 12, AT_FLAGS = 16, AT_NEXT = 20, AT_CREATE_ACTION = 68, AT_OUTPUT_LENGTH = 68 };
+enum { AT_MESSAGE_ID = 24, AT_WRITTEN_FILE = 80, AT_ATTRIBUTES = 120, AT_OPENED_FILE = 128, READ_ONLY = 1 };
 enum { PLAIN = 0x424d53fe, ENCRYPTED = 0x424d53fd, STATUS_PENDING = 0x103, FILE_CREATED = 2 };
 enum { FLAG_ASYNC = 2, FLAG_RELATED = 4 };
 enum { FRAME_HEADER = 4, ENCRYPTION_HEADER = 52, ERROR_SIZE = 73, WRITE_SIZE = 80, CLOSE_SIZE = 124, FILE_ALL_SIZE = 100 };
@@ -58,6 +59,32 @@ static bool is_listener;
 static int64_t began, busy_until, last_creation;
 /* The requests that have had an interim reply, and that the client would not repeat. */
 static unsigned unfinished;
+
+/* The latest IDs of some kind, by their lower 32 bits. */
+struct recent {
+    uint32_t ids[256];
+    uint8_t next;
+};
+
+/* A file that was created read-only, as git's objects are, cannot be reopened for writing. Its writes must finish. */
+static struct recent read_only_files, unrepeatable_writes;
+
+static void remember(struct recent *recent, uint32_t id) {
+    recent->ids[recent->next++] = id;
+}
+
+static bool contains(const struct recent *recent, uint32_t id) {
+    for (size_t i = 0; i < sizeof recent->ids / sizeof *recent->ids; i++) {
+        if (recent->ids[i] == id) return true;
+    }
+    return false;
+}
+
+static uint32_t number_at(const void *bytes, size_t offset) {
+    uint32_t value;
+    memcpy(&value, (const char *) bytes + offset, sizeof value);
+    return le32toh(value);
+}
 
 static int64_t now(void) {
     struct timespec time;
@@ -89,11 +116,7 @@ static size_t reply_size(const struct msghdr *message) {
 static uint32_t field(const struct msghdr *reply, size_t offset) {
     for (size_t i = 1; i < reply->msg_iovlen; offset -= reply->msg_iov[i++].iov_len) {
         const struct iovec *part = &reply->msg_iov[i];
-        if (offset < part->iov_len) {
-            uint32_t value = 0;
-            if (offset + sizeof value <= part->iov_len) memcpy(&value, (char *) part->iov_base + offset, sizeof value);
-            return le32toh(value);
-        }
+        if (offset < part->iov_len) return offset + sizeof(uint32_t) <= part->iov_len ? number_at(part->iov_base, offset) : 0;
     }
     return 0;
 }
@@ -116,7 +139,7 @@ static bool passes_plain(const struct msghdr *reply) {
     bool interim = field(reply, AT_STATUS) == STATUS_PENDING;
     bool alone = !field(reply, AT_NEXT);
     if (command == CHANGE_NOTIFY) return true;
-    if (command == READ || command == WRITE) {
+    if (command == READ || (command == WRITE && !contains(&unrepeatable_writes, field(reply, AT_MESSAGE_ID)))) {
         /* An interim reply carries credits, which the client's other requests need. */
         if (interim) return true;
         if (alone && has_drained_for(command == READ ? READS_PASS : 0)) return false;
@@ -124,7 +147,10 @@ static bool passes_plain(const struct msghdr *reply) {
         unfinished++;
     } else {
         if (field(reply, AT_FLAGS) & FLAG_ASYNC && unfinished > 0) unfinished--;
-        if (command == CREATE && field(reply, AT_CREATE_ACTION) == FILE_CREATED) last_creation = now();
+        if (command == CREATE && field(reply, AT_CREATE_ACTION) == FILE_CREATED) {
+            last_creation = now();
+            if (field(reply, AT_ATTRIBUTES) & READ_ONLY) remember(&read_only_files, field(reply, AT_OPENED_FILE));
+        }
         bool whole_close = command == CLOSE && alone && !(field(reply, AT_FLAGS) & FLAG_RELATED);
         if (has_drained_for(WRITES_ONLY) && (whole_close || (command == CREATE && is_lookup(reply)))) return false;
     }
@@ -150,6 +176,20 @@ ssize_t sendmsg(int socket, const struct msghdr *message, int flags) {
     ssize_t sent = REAL(sendmsg)(socket, message, flags);
     if (size) busy_until += now() - before;
     return sent;
+}
+
+/* The reply to a write does not name its file. Samba reads each request into a new buffer, without the frame header. */
+ssize_t recvmsg(int socket, struct msghdr *message, int flags) {
+    ssize_t received = REAL(recvmsg)(socket, message, flags);
+    const size_t needed = AT_WRITTEN_FILE + sizeof(uint32_t);
+    if (is_smbd && received >= (ssize_t) needed && message->msg_iovlen > 0 && message->msg_iov[0].iov_len >= needed) {
+        const void *request = message->msg_iov[0].iov_base;
+        if (number_at(request, 0) == PLAIN && (uint16_t) number_at(request, AT_COMMAND) == WRITE &&
+            contains(&read_only_files, number_at(request, AT_WRITTEN_FILE))) {
+            remember(&unrepeatable_writes, number_at(request, AT_MESSAGE_ID));
+        }
+    }
+    return received;
 }
 
 /* Applies the action to this process's listening or connected SMB sockets. Returns whether it has any. */

@@ -14,7 +14,7 @@ import sfo.ops.server.GroupServers.Server;
 public enum Preload {
     SYNC_CHANGES("sync-changes.so"),
     DRAIN_CLIENTS("drain-clients.so"),
-    ACCEPT_RECLAIMS("accept-reclaims.so"),
+    LINUX_HANDLES("linux-handles.so"),
     BATCH_WRITE_SAME("batch-write-same.so"),
     GANESHA_RECOVERY("ganesha-recovery.so");
 

@@ -220,12 +220,12 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
     private void start(Server server, String config, SmbServer resource, Call call) throws HostException {
         servers.stop(server, GRACE, call);
         SmbConf.write(server, config);
-        List<Preload> libraries = new ArrayList<>(List.of(Preload.DRAIN_CLIENTS));
+        List<Preload> libraries = new ArrayList<>(List.of(Preload.DRAIN_CLIENTS, Preload.LINUX_HANDLES));
         List<String> command =
                 new ArrayList<>(DomainMember.isOne(config) ? DomainMember.script(servers, server, "serve") : List.of());
         if (config.contains(PersistentHandles.GLOBAL)) {
             PersistentHandles.linkDatabases(server, resource);
-            libraries.add(Preload.ACCEPT_RECLAIMS);
+
             command.addAll(PersistentHandles.prepareMtab(servers, server, resource));
         } else {
             PersistentHandles.discard(resource);
