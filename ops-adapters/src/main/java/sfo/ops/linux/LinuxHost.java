@@ -59,6 +59,7 @@ import sfo.ops.share.ShareChecks;
 import sfo.ops.share.StartedAtBoot;
 import sfo.ops.share.UnwritableShares;
 import sfo.ops.share.nfs.KernelNfsAdapter;
+import sfo.ops.share.nfs.NfsDrain;
 import sfo.ops.share.nfs.NfsFindings;
 import sfo.ops.share.nfs.NfsGrace;
 import sfo.ops.share.nfs.NfsServerAdapter;
@@ -470,6 +471,9 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public void drainClients(String group, BooleanSupplier abandoned, Call call) throws HostException {
         new SmbClients(exec, servers).drain(group, abandoned, call);
+        if (!abandoned.getAsBoolean()) {
+            NfsDrain.beforeMove(servers, group, call);
+        }
     }
 
     @Override
