@@ -63,7 +63,17 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
 
     @Override
     public List<Lack> lacks() {
-        return Tools.lacks(Map.of("smbd", "samba", "smbcontrol", "samba-common-bin", "nsenter", "util-linux"));
+        return Tools.lacks(Map.of(
+                "smbd",
+                "samba",
+                "smbstatus",
+                "samba",
+                "net",
+                "samba-common-bin",
+                "smbcontrol",
+                "samba-common-bin",
+                "nsenter",
+                "util-linux"));
     }
 
     @Override
