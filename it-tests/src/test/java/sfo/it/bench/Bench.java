@@ -4,9 +4,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +20,7 @@ import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.Need;
 import sfo.it.cluster.Shell;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.Engine;
 
 /** Measures the product from outside: complete commands, real clients and an idle agent. */
 @Command(
@@ -37,11 +41,30 @@ public final class Bench implements Callable<Integer> {
     @Option(names = "--mode", description = "namespaces (default; needs root) or embedded")
     private Mode mode = Mode.namespaces;
 
-    @Option(names = "--runs", description = "how often each thing is measured; 5 by default")
-    private int runs = 5;
+    @Option(names = "--runs", description = "how often each thing is measured; 5 by default, and 1 with --applications")
+    private Optional<Integer> runs = Optional.empty();
 
     @Option(names = "--json", paramLabel = "FILE", description = "the figures as JSON, with each run")
     private @Nullable Path json;
+
+    @Option(
+            names = "--applications",
+            description =
+                    "instead: the waits and errors of real programs on kernel NFS, SMB and iSCSI clients, in faults and routine work")
+    private boolean applications;
+
+    @Option(
+            names = "--events",
+            split = ",",
+            paramLabel = "EVENT",
+            description = "for --applications: ${COMPLETION-CANDIDATES}; all by default")
+    private Set<Disruption> events = EnumSet.noneOf(Disruption.class);
+
+    @Option(
+            names = "--engine",
+            paramLabel = "ENGINE",
+            description = "for --applications: builtin (default), in namespaces, or drbd, on machines")
+    private Optional<Engine> engine = Optional.empty();
 
     @Option(
             names = "--shares",
@@ -128,22 +151,21 @@ public final class Bench implements Callable<Integer> {
     private Bench() {}
 
     public static void main(String[] args) {
-        System.exit(new CommandLine(new Bench()).execute(args));
+        System.exit(new CommandLine(new Bench())
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .execute(args));
     }
 
     @Override
     public Integer call() {
-        if (runs < 1) {
-            System.err.println("bench: --runs " + runs + ": expected 1 or more");
-            return 2;
-        }
-        if (slowDisks && !supportsSlowDisks()) {
-            System.err.println("bench: --slow-disks: expected together with " + SLOW_DISK_MODES);
+        Optional<String> problem = invalidOptions();
+        if (problem.isPresent()) {
+            System.err.println("bench: " + problem.get());
             return 2;
         }
         try {
             Shell.LOCAL.output("agent/bin/sfo-archive"); // An installed appliance has the class archive too.
-            Benchmark bench = new Benchmark(runs, slowDisks);
+            Benchmark bench = new Benchmark(runs(), slowDisks);
             measure(bench);
             report(bench.figures());
             return 0;
@@ -152,6 +174,43 @@ public final class Bench implements Callable<Integer> {
             Stream.of(e.getSuppressed()).forEach(log -> System.err.println(log.getMessage()));
             return 1;
         }
+    }
+
+    private int runs() {
+        return runs.orElse(applications ? 1 : 5);
+    }
+
+    private Optional<String> invalidOptions() {
+        if (runs() < 1) {
+            return Optional.of("--runs " + runs() + ": expected 1 or more");
+        }
+        if (slowDisks && !supportsSlowDisks()) {
+            return Optional.of("--slow-disks: expected together with " + SLOW_DISK_MODES);
+        }
+        if (!applications && (engine.isPresent() || !events.isEmpty())) {
+            return Optional.of("--events and --engine: expected together with --applications");
+        }
+        if (applications && (mode == Mode.embedded || !shares.isEmpty())) {
+            return Optional.of("--applications: expected without --mode embedded and --shares");
+        }
+        long benchmarks = Stream.of(
+                        applications,
+                        disks,
+                        durability,
+                        journal,
+                        !scale.isEmpty(),
+                        automatic,
+                        against != null,
+                        faults,
+                        load > 0,
+                        monitoring,
+                        moves,
+                        tickle)
+                .filter(selected -> selected)
+                .count();
+        return benchmarks > 1
+                ? Optional.of(benchmarks + " benchmarks are selected: expected one at a time")
+                : Optional.empty();
     }
 
     private boolean supportsSlowDisks() {
@@ -163,7 +222,10 @@ public final class Bench implements Callable<Integer> {
     }
 
     private void measure(Benchmark bench) throws IOException {
-        if (disks) {
+        if (applications) {
+            ApplicationBenchmark.measure(
+                    bench, engine.orElse(Engine.BUILTIN), events.isEmpty() ? EnumSet.allOf(Disruption.class) : events);
+        } else if (disks) {
             DiskBenchmark.measure(bench);
         } else if (durability) {
             DurabilityBenchmark.measure(bench);
@@ -194,9 +256,11 @@ public final class Bench implements Callable<Integer> {
     }
 
     private void report(List<Figure> figures) throws IOException {
-        String title = journal || load > 0 || !scale.isEmpty() ? "one run" : "median of " + runs;
-        System.out.printf("%-52s %9s %-4s %8s %6s%n", title, "", "", disks ? "plain" : "limit", "ratio");
-        figures.forEach(figure -> System.out.println(figure.line()));
+        if (!applications) {
+            String title = journal || load > 0 || !scale.isEmpty() ? "one run" : "median of " + runs();
+            System.out.printf("%-52s %9s %-4s %8s %6s%n", title, "", "", disks ? "plain" : "limit", "ratio");
+            figures.forEach(figure -> System.out.println(figure.line()));
+        }
         if (json != null) {
             Files.writeString(json, Json.text(Map.of("mode", mode, "slow_disks", slowDisks, "figures", figures)));
         }

@@ -10,7 +10,11 @@ import java.util.List;
 public record Figure(String name, String unit, List<Double> runs, double limit) {
     @JsonProperty
     public double median() {
-        List<Double> sorted = runs.stream().sorted().toList();
+        return median(runs);
+    }
+
+    static double median(List<Double> values) {
+        List<Double> sorted = values.stream().sorted().toList();
         int middle = sorted.size() / 2;
         return sorted.size() % 2 == 1 ? sorted.get(middle) : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
     }

@@ -1,0 +1,109 @@
+package sfo.it.bench;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.client.Applications;
+import sfo.it.cluster.client.KernelClient;
+import sfo.it.cluster.client.Mount;
+import sfo.it.cluster.client.Program;
+import sfo.it.cluster.client.Protocol;
+
+/** The shares of the application benchmark, with a busy, an idle and a dead kernel client. */
+final class ApplicationClients {
+    private static final List<Program> PROGRAMS =
+            List.of(Program.CREATE, Program.SQLITE, Program.GIT, Program.LARGE_COPY);
+    /** Shorter than an outage, so that every program notices it, and long enough to leave the processors to the servers. */
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+
+    private record Running(String name, boolean survivesFaults, RunningClient client) {}
+
+    final Applications applications = new Applications();
+    private final List<Running> running = new ArrayList<>();
+    private final List<String> smbShares = new ArrayList<>(List.of("docs"));
+    private final KernelClient busy;
+    private final KernelClient idle;
+    private final KernelClient dead;
+    private final List<Mount> idleMounts;
+
+    /** Creates the shares on the volume, and starts the programs. */
+    ApplicationClients(Cluster cluster) {
+        Node a = cluster.home();
+        a.sh("cd " + Cluster.TANK + "/data; mkdir -m 777 export docs continuous");
+        a.sfo.must("share create demo export --nfs --path data/export");
+        a.sfo.must("share create demo docs --smb --guest --path data/docs");
+        a.sfo.must("target create demo vm --volume tank --size 192M");
+        busy = KernelClient.boot(cluster, 1);
+        idle = KernelClient.boot(cluster, 2);
+        dead = KernelClient.boot(cluster, 3);
+        idleMounts = mountShares(idle);
+
+        Map<String, Mount> mounts = new LinkedHashMap<>();
+        mounts.put("NFSv3", busy.mount(Protocol.NFS3, "export"));
+        mounts.put("NFSv4.2", busy.mount(Protocol.NFS4, "export"));
+        mounts.put("iSCSI", busy.mount(Protocol.ISCSI, "vm"));
+        mounts.forEach((label, mount) -> start(label, true, program -> mount));
+        startOnSmb("SMB", false, "docs");
+    }
+
+    /** SQLite converts a read lock into a write lock, which the cifs client refuses without nobrl. */
+    private void startOnSmb(String label, boolean survivesFaults, String share) {
+        Mount mount = busy.mount(Protocol.SMB, share);
+        Mount localLocks = busy.mount(Protocol.SMB, share, "nobrl");
+        start(label, survivesFaults, program -> program == Program.SQLITE ? localLocks : mount);
+    }
+
+    private void start(String label, boolean survivesFaults, Function<Program, Mount> mount) {
+        for (Program program : PROGRAMS) {
+            RunningClient client = applications.add(mount.apply(program).start(program, PAUSE));
+            running.add(new Running(label + " " + program, survivesFaults, client));
+        }
+    }
+
+    private static List<Mount> mountShares(KernelClient client) {
+        return List.of(client.mount(Protocol.NFS4, "export"), client.mount(Protocol.SMB, "docs"));
+    }
+
+    /** Both clients write a file, so the servers know them and neither lease is about to end. One then loses its power. */
+    void renewIdleAndDeadClients() {
+        dead.switchOn();
+        writeFiles(dead, mountShares(dead));
+        writeFiles(idle, idleMounts);
+        dead.cutPower();
+    }
+
+    private static void writeFiles(KernelClient client, List<Mount> mounts) {
+        for (Mount mount : mounts) {
+            client.sh("echo hello >%s/%s-%d".formatted(mount.path(), client, System.nanoTime()));
+        }
+    }
+
+    /** Changes the shares in use, but not the access of any of these clients. */
+    void changeShares(Node active) {
+        smbShares.forEach(share -> active.sfo.must("share set demo " + share + " --option comment=Documents"));
+        active.sfo.must("share set demo export --client 10.77.0.0/24 --client 10.76.0.0/24");
+    }
+
+    /** @param since a value of {@link System#nanoTime} */
+    List<Impact.OnProgram> results(long since) {
+        return running.stream()
+                .map(program -> new Impact.OnProgram(
+                        program.name,
+                        program.survivesFaults,
+                        program.client.longestWait(since).toMillis() / 1e3,
+                        program.client.errors(since)))
+                .toList();
+    }
+
+    /** Also checks that the idle client's mounts still work. */
+    void assertNothingLost() {
+        applications.assertNothingLost();
+        writeFiles(idle, idleMounts);
+    }
+}

@@ -1,0 +1,24 @@
+package sfo.it.bench;
+
+import java.util.Locale;
+
+/** The events of the application benchmark, in the order in which they run. The dead disk is not replaced, so it is last. */
+enum Disruption {
+    /** Shows how long the programs wait because of their own load. */
+    NONE,
+    SHARE_CHANGE,
+    UPGRADE,
+    POWER_CUT,
+    UNDO,
+    MOVE,
+    DEAD_DISK;
+
+    boolean isFault() {
+        return this == POWER_CUT || this == DEAD_DISK;
+    }
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}
