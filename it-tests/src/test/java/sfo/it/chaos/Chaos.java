@@ -9,6 +9,7 @@ import java.util.Locale;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.Need;
+import sfo.it.cluster.machine.FenceDevices;
 import sfo.it.cluster.machine.LeaseModules;
 import sfo.it.release.Release;
 import sfo.protocol.model.Engine;
@@ -16,12 +17,19 @@ import sfo.testing.Released;
 
 /** The main class of {@code it-tests/bin/chaos}, which has checked the arguments. */
 public final class Chaos {
+    /** What stops the former active appliance. */
+    enum Fencing {
+        LEASE,
+        DEVICE
+    }
+
     private Chaos() {}
 
-    /** @param args the minutes, the seed, the first episode, the last, and the engine; episode 0 is the upgrade from 0.1.0 */
+    /** @param args the minutes, the seed, the first episode, the last, the engine and the fencing */
     public static void main(String[] args) throws Exception {
         Checker checker = run(
                 Engine.valueOf(args[4].toUpperCase(Locale.ROOT)),
+                Fencing.valueOf(args[5].toUpperCase(Locale.ROOT)),
                 Duration.ofMinutes(Long.parseLong(args[0])),
                 Long.parseLong(args[1]),
                 Integer.parseInt(args[2]),
@@ -29,21 +37,25 @@ public final class Chaos {
         System.exit(checker.violations().isEmpty() ? 0 : 1);
     }
 
-    /** Two members, a witness and a lease. */
-    static ClusterSpec spec(Engine engine) {
-        return ClusterSpec.needing(Need.REAL_SERVERS)
+    /** Two members and a witness. Only machines have fence devices. */
+    static ClusterSpec spec(Engine engine, Fencing fencing) {
+        ClusterSpec spec = ClusterSpec.needing(Need.REAL_SERVERS)
                 .tools("tcpdump", "tgtd", "gcc")
                 .engine(engine)
                 .nodes("a", "b", Cluster.WITNESS)
-                .group("--lease 5")
                 .disks(320)
-                .volume("--size 256M")
-                .beforeStart(LeaseModules::install);
+                .volume("--size 256M");
+        return switch (fencing) {
+            case LEASE -> spec.group("--lease 5").beforeStart(LeaseModules::install);
+            case DEVICE -> spec.tools("fence_dummy").beforeStart(FenceDevices::install);
+        };
     }
 
-    static Checker run(Engine engine, Duration time, long seed, int first, int last) throws Exception {
-        Path directory = Files.createDirectories(Path.of("target", "chaos", engine.word() + "-" + seed + "-" + first));
-        try (Cluster cluster = spec(engine).create()) {
+    static Checker run(Engine engine, Fencing fencing, Duration time, long seed, int first, int last) throws Exception {
+        String method = fencing.name().toLowerCase(Locale.ROOT);
+        Path directory = Files.createDirectories(
+                Path.of("target", "chaos", engine.word() + "-" + method + "-" + seed + "-" + first));
+        try (Cluster cluster = spec(engine, fencing).create()) {
             if (first == 0) {
                 Release.build(Released.V0_1_0).install(cluster);
             }
@@ -66,8 +78,8 @@ public final class Chaos {
                 System.out.printf(
                         "The history, the capture and the logs are in %s. To replay:%n", directory.toAbsolutePath());
                 System.out.printf(
-                        "  it-tests/bin/chaos --engine %s --seed %d --episodes %d-%d%n",
-                        engine.word(), seed, first, played);
+                        "  it-tests/bin/chaos --engine %s --fencing %s --seed %d --episodes %d-%d%n",
+                        engine.word(), method, seed, first, played);
                 return checker;
             }
         }

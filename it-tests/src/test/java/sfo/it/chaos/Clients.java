@@ -7,19 +7,15 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import sfo.it.cluster.Cluster;
-import sfo.it.cluster.RunningClient;
-import sfo.it.cluster.client.KernelClient;
 import sfo.it.cluster.client.NativeProgram;
-import sfo.it.cluster.client.Program;
-import sfo.it.cluster.client.Protocol;
 import sfo.protocol.model.IscsiTarget;
 
-/** The clients of a run. The library clients record every request in the history, and the kernel's NFS client its losses. */
+/** The clients of a run. Library clients record every request in the history, because no cache hides its result. */
 final class Clients implements AutoCloseable {
     private static final int SLOTS = 256;
     private static final long PACE_MILLIS = 100;
     private static final Map<String, String> NAMES =
-            Map.of("smb", "s", "nfs3", "/n", "nfs4", "/n", "iscsi", IscsiTarget.iqn(Cluster.GROUP, "vm"));
+            Map.of("smb", "s", "nfs3", "/n", "iscsi", IscsiTarget.iqn(Cluster.GROUP, "vm"));
     private static final List<String> WRITERS = List.of("smb", "nfs3", "iscsi");
 
     private final Cluster cluster;
@@ -28,14 +24,14 @@ final class Clients implements AutoCloseable {
     private final Workers workers = new Workers();
     private final Map<String, Long> lastWriteBegan = new ConcurrentHashMap<>();
     private final Process prober;
-    private final RunningClient kernel;
+    final KernelPrograms kernel;
 
     Clients(Cluster cluster, History history) throws IOException {
         this.cluster = cluster;
         this.history = history;
         this.program = NativeProgram.compile(
                 cluster, Clients.class, "client.c", "-I/usr/include/samba-4.0 -lnfs -liscsi -lsmbclient");
-        this.kernel = KernelClient.boot(cluster, 1).mount(Protocol.NFS3, "n").start(Program.APPEND);
+        this.kernel = new KernelPrograms(cluster);
         this.prober = new ProcessBuilder(command("arp", "eth0"))
                 .inheritIO()
                 .redirectInput(ProcessBuilder.Redirect.PIPE)
@@ -67,10 +63,11 @@ final class Clients implements AutoCloseable {
 
     /** Two clients of each protocol compete for one lock. */
     void startLockers() {
-        for (String protocol : List.of("smb", "nfs4")) {
-            workers.start(() -> lock(protocol, protocol + "-locker-1"));
-            workers.start(() -> lock(protocol, protocol + "-locker-2"));
-        }
+        List<String> smb = command("smb", NAMES.get("smb"));
+        Map.of("smb", List.of(smb, smb), "nfs4", kernel.lockers()).forEach((protocol, commands) -> {
+            workers.start(() -> lock(protocol, protocol + "-locker-1", commands.get(0)));
+            workers.start(() -> lock(protocol, protocol + "-locker-2", commands.get(1)));
+        });
     }
 
     /** Whether every writer has had a write acknowledged that it began after that time. */
@@ -127,8 +124,8 @@ final class Clients implements AutoCloseable {
         return reply;
     }
 
-    private void lock(String protocol, String client) throws IOException, InterruptedException {
-        try (Connection connection = connect(protocol)) {
+    private void lock(String protocol, String client, List<String> command) throws IOException, InterruptedException {
+        try (Connection connection = new Connection(command)) {
             while (workers.pause(ThreadLocalRandom.current().nextLong(100, 900))) {
                 long asked = System.currentTimeMillis();
                 Connection.Reply reply = connection.ask("lock");
@@ -165,15 +162,7 @@ final class Clients implements AutoCloseable {
                 }
             }
         }
-        long begin = System.currentTimeMillis();
-        List<String> lost = kernel.verify().lost();
-        history.add(
-                begin,
-                kernel.workload().name(),
-                "verify",
-                kernel.count() + " changes",
-                String.join("; ", lost),
-                lost.isEmpty());
+        kernel.readBack(history);
         return true;
     }
 

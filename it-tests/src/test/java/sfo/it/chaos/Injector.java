@@ -13,6 +13,7 @@ import sfo.it.cluster.Fault;
 import sfo.it.cluster.LocalNode;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Shell;
+import sfo.it.cluster.machine.FenceDevices;
 import sfo.protocol.model.Engine;
 
 /** Injects the cluster's faults in any combination, and repairs them. */
@@ -20,6 +21,7 @@ final class Injector {
     private static final List<Integer> CLOCK_STEPS = List.of(-7200, -90, -8, 8, 90, 7200);
 
     private final Cluster cluster;
+    private final History history;
     private final Map<Node, Disk> systemDisks = new HashMap<>();
     /** A frozen machine runs no commands. */
     private final Set<Node> unresponsive = new HashSet<>();
@@ -27,8 +29,9 @@ final class Injector {
     private final Set<Node> needReboot = new HashSet<>();
 
     /** Puts each agent's data on a disk that can fill up, and forgets unflushed writes. No appliance has power yet. */
-    Injector(Cluster cluster) {
+    Injector(Cluster cluster, History history) {
         this.cluster = cluster;
+        this.history = history;
         for (Node node : cluster.nodes()) {
             Disk disk = node.addDisk("system", 64);
             Shell.LOCAL.output(
@@ -49,11 +52,11 @@ final class Injector {
             return;
         }
         if (action == Action.CLOCK_STEP) {
-            node.setClock(Duration.ofSeconds(CLOCK_STEPS.get(variant)));
+            unlessFenced(node, () -> node.setClock(Duration.ofSeconds(CLOCK_STEPS.get(variant))));
             return;
         }
         Fault fault = action.fault(variant);
-        fault.injectIfPossible(cluster, node);
+        unlessFenced(node, () -> fault.injectIfPossible(cluster, node));
         if (fault == Fault.FREEZE && !(node instanceof LocalNode)) {
             unresponsive.add(node);
         } else if (fault == Fault.DISK_HUNG && cluster.spec.engine() == Engine.DRBD) {
@@ -67,19 +70,58 @@ final class Injector {
             node.cutPower();
         }
         cluster.real().network().heal(node);
-        if (node.hasPower()) {
-            node.disks().forEach(Disk::repair);
-            node.thaw();
-        } else {
-            node.boot();
-            node.sh("mount --mkdir "
-                    + Objects.requireNonNull(systemDisks.get(node)).device() + " " + node.data());
-        }
         unresponsive.remove(node);
-        node.setClock(Duration.ZERO);
+        unlessFenced(node, () -> {
+            if (node.hasPower()) {
+                node.disks().forEach(Disk::repair);
+                node.thaw();
+                freeSystemDisk(node);
+            } else {
+                boot(node);
+            }
+            node.setClock(Duration.ZERO);
+        });
+        restart(node);
+    }
+
+    /** Starts an agent that has exited, as systemd would, and an appliance that has been fenced, as an operator would. */
+    void restart(Node node) {
+        unlessFenced(node, () -> {
+            if (!node.hasPower()) {
+                boot(node);
+            }
+            if (!node.agentRuns()) {
+                node.start();
+            }
+        });
+    }
+
+    /** Does not wait, because the volume may hang. */
+    void freeVolume(Node active) {
+        unlessFenced(active, () -> active.spawn("rm -f " + Cluster.TANK + "/filler*"));
+    }
+
+    private void boot(Node node) {
+        if (FenceDevices.hasFenced(node)) {
+            history.add(System.currentTimeMillis(), node.name(), "fenced", "", "", true);
+        }
+        node.boot();
+        node.sh("mount --mkdir " + Objects.requireNonNull(systemDisks.get(node)).device() + " " + node.data());
+        freeSystemDisk(node);
+    }
+
+    private static void freeSystemDisk(Node node) {
         node.sh("rm -f " + node.data() + "/filler*");
-        if (!node.agentRuns()) {
-            node.start();
+    }
+
+    /** A fence device can cut the power in the middle of any command. */
+    private static void unlessFenced(Node node, Runnable commands) {
+        try {
+            commands.run();
+        } catch (AssertionError e) {
+            if (!FenceDevices.hasFenced(node)) {
+                throw e;
+            }
         }
     }
 }

@@ -25,11 +25,13 @@ final class Recovery implements AutoCloseable {
             "(?:on ([ab]),? run: )?sfo ((?:resume|resolve|failover|move|undo|cdp \\w+) demo[\\w/]*(?: --[\\w-]+(?: [ab]\\b)?)*)");
 
     private final Cluster cluster;
+    private final Injector injector;
     private final History history;
     private final Workers workers = new Workers();
 
-    Recovery(Cluster cluster, History history) {
+    Recovery(Cluster cluster, Injector injector, History history) {
         this.cluster = cluster;
+        this.injector = injector;
         this.history = history;
         cluster.members().forEach(member -> workers.start(() -> watch(member)));
     }
@@ -78,25 +80,24 @@ final class Recovery implements AutoCloseable {
     /** Returns the active member once the clients are served and the standby could take over, or nothing at the limit. */
     Optional<Node> awaitReady(Clients clients, Duration limit) throws InterruptedException {
         long begin = System.currentTimeMillis();
+        long repaired = System.nanoTime();
         long nextAdvice = begin + PATIENCE_MILLIS;
         Map<Node, Status> statuses = new LinkedHashMap<>();
         while (System.currentTimeMillis() < begin + limit.toMillis()) {
             long asked = System.currentTimeMillis();
             Thread.sleep(1_000);
-            // systemd would restart an agent that has exited.
-            cluster.nodes().stream()
-                    .filter(node -> node.hasPower() && !node.agentRuns())
-                    .forEach(Node::start);
+            cluster.nodes().forEach(injector::restart);
             cluster.members().forEach(member -> statuses.put(member, member.sfo.status(PROMPT)));
             for (Node member : cluster.members()) {
                 if (!statuses.get(member).serves()) {
                     continue;
                 }
-                member.spawn("rm -f " + Cluster.TANK + "/filler*");
+                injector.freeVolume(member);
                 if (statuses.values().stream().anyMatch(one -> reasons(one).contains("AUTO-FAILOVER-STOPPED"))) {
                     type(member, "group set demo --auto-failover on");
                 } else if (statuses.values().stream().allMatch(this::isHealthy)
                         && clients.servedSince(asked)
+                        && clients.kernel.waitingSince(repaired).isEmpty()
                         && canTakeOver(cluster.peerOf(member))) {
                     history.add(begin, "schedule", "recovery", member.name(), describe(statuses), true);
                     return Optional.of(member);
@@ -111,7 +112,13 @@ final class Recovery implements AutoCloseable {
             recordOutput(member, "status", status.json().toString());
             recordOutput(member, "check", member.sfo.check().out());
         });
-        history.add(begin, "schedule", "recovery", "", "not ready; " + describe(statuses), false);
+        history.add(
+                begin,
+                "schedule",
+                "recovery",
+                "",
+                "not ready; " + describe(statuses) + "; waiting: " + clients.kernel.waitingSince(repaired),
+                false);
         return Optional.empty();
     }
 

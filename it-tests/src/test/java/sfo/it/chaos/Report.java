@@ -42,6 +42,7 @@ final class Report {
                 succeeded(checker, "hold"),
                 succeeded(checker, "read"),
                 violations.size());
+        checker.all("verify").forEach(program -> System.out.printf("%s: %s checked%n", program.actor(), program.key()));
         violations.stream().limit(SHOWN_VIOLATIONS).forEach(violation -> {
             String episode = checker.all("episode").stream()
                     .filter(one -> contains(one, violation))

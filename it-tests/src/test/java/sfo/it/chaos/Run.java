@@ -14,7 +14,7 @@ import sfo.it.cluster.host.Capture;
 
 /** Plays episodes on a cluster, and leaves the history, the capture and the agents' logs in a directory. */
 final class Run implements AutoCloseable {
-    /** Twice the longest outage in the manual's fault table, and an NFSv4 grace period. */
+    /** Twice the longest outage in the manual's fault table, with a margin. */
     private static final Duration PROMISED = Duration.ofSeconds(90);
     /** Long enough to show a status that stays healthy. */
     private static final Duration UNPROMISED = Duration.ofMillis(Checker.FALSE_HEALTH_MILLIS + 5_000);
@@ -40,20 +40,21 @@ final class Run implements AutoCloseable {
         this.cluster = cluster;
         this.directory = directory;
         active = cluster.home();
-        injector = new Injector(cluster);
+        history = new History(directory.resolve("history.tsv"));
+        injector = new Injector(cluster, history);
         cluster.nodes().forEach(injector::repair);
         cluster.serve();
         active.sfo.must("target create demo vm --volume tank --size 16M");
+        active.sfo.must("target create demo kernel --volume tank --size 16M");
         active.sfo.must("group set demo --auto-failover on");
         active.sh("cd " + Cluster.TANK + "/data; mkdir -m 777 smb nfs");
-        history = new History(directory.resolve("history.tsv"));
         capture = cluster.real()
                 .network()
                 .capture("inbound and src host " + Cluster.ADDRESS
                         + " and (arp or tcp[tcpflags] & (tcp-syn|tcp-rst) != 0)");
         clients = new Clients(cluster, history);
         clients.startWriters();
-        recovery = new Recovery(cluster, history);
+        recovery = new Recovery(cluster, injector, history);
     }
 
     /** Upgrades the appliances in the manual's order: the active one last. */
@@ -72,13 +73,11 @@ final class Run implements AutoCloseable {
         return ready;
     }
 
-    /** Turns on what version 0.1.0 lacks. NFSv4 clients that have died prolong each grace period to the lease. */
+    /** Moves the group, so that this version has started its servers, and starts the competition for locks. */
     boolean prepare() throws InterruptedException {
-        active.sfo.must("group set demo --nfs-lease 10 -y");
         active.sfo.await("every link holds writes", Status::holdsWrites);
         cluster.awaitReady(active);
-        // The former lease applies to the next start too, so the NFSv4 clients begin after a move.
-        active.sfo.must("move demo -y --to " + cluster.peerOf(active));
+        active.sfo.whenReady("move demo -y --to " + cluster.peerOf(active));
         clients.startLockers();
         return recover(RECOVERY);
     }

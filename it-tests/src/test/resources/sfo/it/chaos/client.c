@@ -1,5 +1,5 @@
 /*
- * One connection of a chaos client: client smb|nfs3|nfs4|iscsi ADDRESS NAME, or client arp ADDRESS NIC.
+ * One connection of a chaos client: client smb|nfs3|iscsi ADDRESS NAME, or client arp ADDRESS NIC.
  *
  * Reads one request per line and prints "ok", a result, or "busy". It exits on any error, and when a request takes too
  * long. It never reconnects or caches, so each answer comes from one server. The files are in the share's directory
@@ -10,7 +10,7 @@
  *   read SLOT           prints that number, or "torn"
  *   rename FROM TO      renames "name.FROM" to "name.TO"
  *   list                prints the numbers of all files "name.*"
- *   lock, unlock        an NFSv4 write lock, or an SMB open that denies all sharing
+ *   lock, unlock        an SMB open that denies all sharing
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -86,7 +86,6 @@ static void connect_to(const char *protocol) {
         need(iscsi_full_connect_sync(iscsi, address, LUN) == 0, "login");
     } else {
         need((nfs = nfs_init_context()) != NULL, "context");
-        nfs_set_version(nfs, protocol[3] - '0');
         nfs_set_autoreconnect(nfs, 0);
         nfs_set_dircache(nfs, 0);
         need(nfs_mount(nfs, address, name) == 0, "mount");
@@ -172,22 +171,15 @@ static void list(void) {
 }
 
 static bool lock(void) {
-    if (smb) {
-        smbc_setOptionOpenShareMode(smb, SMBC_SHAREMODE_DENY_ALL);
-        smb_file = smbc_open(path("lock"), O_RDWR, 0);
-        need(smb_file >= 0 || errno == EBUSY, "lock");
-        return smb_file >= 0;
-    }
-    open_file("lock");
-    if (nfs_lockf(nfs, nfs_file, NFS4_F_TLOCK, 1) == 0) return true;
-    need(strstr(nfs_get_error(nfs), "DENIED") != NULL, "lock");
-    return false;
+    smbc_setOptionOpenShareMode(smb, SMBC_SHAREMODE_DENY_ALL);
+    smb_file = smbc_open(path("lock"), O_RDWR, 0);
+    need(smb_file >= 0 || errno == EBUSY, "lock");
+    return smb_file >= 0;
 }
 
 /* Closing the file releases its lock, and fails if the server has forgotten it. */
 static void unlock(void) {
-    need((smb ? smbc_close(smb_file) : nfs_close(nfs, nfs_file)) == 0, "unlock");
-    nfs_file = NULL;
+    need(smbc_close(smb_file) == 0, "unlock");
 }
 
 /* Broadcasts an ARP request ten times a second, which every appliance that has the address answers. */

@@ -11,27 +11,38 @@ import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Unchecked;
 
-/** Power switches for the members of a machine cluster. Debian's user-mode kernel lacks the netfilter hooks of a lease. */
+/** Power switches for the members of a machine cluster. */
 public final class FenceDevices {
     private FenceDevices() {}
 
     /** Call before the first boot. The devices work until the scenario ends. */
     public static void install(Cluster cluster) {
         for (Node member : cluster.members()) {
-            Path state = member.home().resolve("power");
+            Path state = stateFile(member);
             Unchecked.run(() -> Files.writeString(state, "on"));
             MachineNode.of(member).atBoot("printf on >'" + state + "'");
             // fence_dummy reports success after power_wait. By then, the power has been cut.
             String device = "agent = fence_dummy, options { status_file = \"" + state + "\", power_wait = 2 }";
             cluster.members().forEach(peer -> peer.addFence(member, device));
-            cluster.closeAtEnd(cutPowerWhenSwitchedOff(member, state));
+            cluster.closeAtEnd(cutPowerWhenSwitchedOff(member));
         }
     }
 
-    private static AutoCloseable cutPowerWhenSwitchedOff(Node member, Path state) {
+    /** Whether a peer has switched the appliance off since its last boot. False if it has no device. */
+    public static boolean hasFenced(Node node) {
+        Path state = stateFile(node);
+        return Files.exists(state)
+                && Unchecked.get(() -> Files.readString(state)).strip().equals("off");
+    }
+
+    private static Path stateFile(Node node) {
+        return node.home().resolve("power");
+    }
+
+    private static AutoCloseable cutPowerWhenSwitchedOff(Node member) {
         AtomicBoolean wasOff = new AtomicBoolean();
         Runnable poll = () -> {
-            boolean off = Unchecked.get(() -> Files.readString(state)).strip().equals("off");
+            boolean off = hasFenced(member);
             if (!wasOff.getAndSet(off) && off) {
                 member.cutPower();
             }
