@@ -5,12 +5,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.Predicate;
 import sfo.protocol.json.Json;
 
 /**
@@ -30,8 +30,6 @@ public final class RealFaults {
      * @param violated whether the scenario failed */
     public record Story(Set<String> invariants, int faults, boolean violated) {}
 
-    record Count(long stories, long faults, long violations) {}
-
     private RealFaults(Path file, Map<String, Map<String, Story>> classes) {
         this.file = file;
         this.classes = classes;
@@ -49,44 +47,40 @@ public final class RealFaults {
         }
     }
 
-    /** Merges the results of a run, by class and name, into the file. */
+    /** Merges the results of a run, by class and name, into the file, and writes a table of the counts beside it. */
     public void write(Map<String, Map<String, Story>> run) {
         run.forEach((name, stories) ->
                 classes.computeIfAbsent(name, one -> new TreeMap<>()).putAll(stories));
         try {
             Files.createDirectories(file.toAbsolutePath().getParent());
             Json.MAPPER.writerWithDefaultPrettyPrinter().writeValue(file.toFile(), classes);
+            Files.writeString(file.resolveSibling("real-faults.md"), table());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    interface Row {
-        void of(String test, Set<String> invariants, Count count);
+    private String table() {
+        Map<String, List<Story>> byInvariant = new TreeMap<>();
+        classes.values().stream()
+                .flatMap(stories -> stories.values().stream())
+                .forEach(story -> story.invariants()
+                        .forEach(invariant -> byInvariant
+                                .computeIfAbsent(invariant, key -> new ArrayList<>())
+                                .add(story)));
+        StringBuilder table = new StringBuilder(
+                "| Invariant or test | Scenarios | Faults, at least | Failed |\n| --- | --- | --- | --- |\n");
+        byInvariant.forEach((invariant, stories) -> table.append(row(invariant, stories)));
+        classes.forEach((test, stories) -> table.append(row(test, stories.values())));
+        return table.toString();
     }
 
-    /** Reports one row for each test class. */
-    void forEach(Row row) {
-        classes.forEach((name, stories) -> {
-            Set<String> invariants = new TreeSet<>();
-            stories.values().forEach(story -> invariants.addAll(story.invariants()));
-            row.of(name.substring(name.lastIndexOf('.') + 1), invariants, count(stories.values(), story -> true));
-        });
-    }
-
-    Count of(String invariant) {
-        return count(
-                classes.values().stream()
-                        .flatMap(stories -> stories.values().stream())
-                        .toList(),
-                story -> story.invariants().contains(invariant));
-    }
-
-    private static Count count(Collection<Story> all, Predicate<Story> counts) {
-        Collection<Story> stories = all.stream().filter(counts).toList();
-        return new Count(
-                stories.size(),
-                stories.stream().mapToLong(Story::faults).sum(),
-                stories.stream().filter(Story::violated).count());
+    private static String row(String name, Collection<Story> stories) {
+        return "| %s | %d | %d | %d |\n"
+                .formatted(
+                        name,
+                        stories.size(),
+                        stories.stream().mapToLong(Story::faults).sum(),
+                        stories.stream().filter(Story::violated).count());
     }
 }

@@ -93,8 +93,7 @@ public final class Simulate implements Callable<Integer> {
                 seed, tally, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began));
         if (page.isPresent()) {
             String before = Files.exists(page.get()) ? Files.readString(page.get()) : "";
-            Files.writeString(
-                    page.get(), InvariantsPage.text(seed, seeds, tally, RealFaults.at(RealFaults.FILE), before));
+            Files.writeString(page.get(), InvariantsPage.text(seed, seeds, before));
         }
         return 0;
     }
