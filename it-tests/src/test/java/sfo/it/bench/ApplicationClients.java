@@ -1,11 +1,14 @@
 package sfo.it.bench;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.RunningClient;
@@ -14,6 +17,7 @@ import sfo.it.cluster.client.KernelClient;
 import sfo.it.cluster.client.Mount;
 import sfo.it.cluster.client.Program;
 import sfo.it.cluster.client.Protocol;
+import sfo.it.harness.Reply;
 
 /** The shares of the application benchmark, with a busy, an idle and a dead kernel client. */
 final class ApplicationClients {
@@ -38,6 +42,7 @@ final class ApplicationClients {
         a.sh("cd " + Cluster.TANK + "/data; mkdir -m 777 export docs continuous");
         a.sfo.must("share create demo export --nfs --path data/export");
         a.sfo.must("share create demo docs --smb --guest --path data/docs");
+        createContinuousShareIfSupported(a);
         a.sfo.must("target create demo vm --volume tank --size 192M");
         busy = KernelClient.boot(cluster, 1);
         idle = KernelClient.boot(cluster, 2);
@@ -50,12 +55,29 @@ final class ApplicationClients {
         mounts.put("iSCSI", busy.mount(Protocol.ISCSI, "vm"));
         mounts.forEach((label, mount) -> start(label, true, program -> mount));
         startOnSmb("SMB", false, "docs");
+        if (smbShares.contains("continuous")) {
+            // A soft mount gives up after 10 s, and repeats no request.
+            startOnSmb("continuous SMB", true, "continuous", "hard");
+        }
+    }
+
+    private void createContinuousShareIfSupported(Node active) {
+        Reply reply = active.sfo.run("share create demo continuous --smb --guest --continuous --path data/continuous");
+        if (reply.exit() == 0) {
+            smbShares.add("continuous");
+        } else {
+            assertThat(reply.codes()).as("%s", reply).contains("ADAPTER-LACKS");
+            System.out.println("No continuous share is measured, because this system's Samba does not support it.");
+        }
     }
 
     /** SQLite converts a read lock into a write lock, which the cifs client refuses without nobrl. */
-    private void startOnSmb(String label, boolean survivesFaults, String share) {
-        Mount mount = busy.mount(Protocol.SMB, share);
-        Mount localLocks = busy.mount(Protocol.SMB, share, "nobrl");
+    private void startOnSmb(String label, boolean survivesFaults, String share, String... options) {
+        Mount mount = busy.mount(Protocol.SMB, share, options);
+        Mount localLocks = busy.mount(
+                Protocol.SMB,
+                share,
+                Stream.concat(Stream.of(options), Stream.of("nobrl")).toArray(String[]::new));
         start(label, survivesFaults, program -> program == Program.SQLITE ? localLocks : mount);
     }
 
