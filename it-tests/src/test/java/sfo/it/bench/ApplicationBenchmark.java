@@ -113,7 +113,9 @@ final class ApplicationBenchmark {
             cause(Disruption.MOVE, active);
             active = awaitReady();
         }
-        clients.renewIdleAndDeadClients();
+        if (event.movesTheGroup()) {
+            clients.renewIdleAndDeadClients();
+        }
         clients.applications.awaitChanges();
         return active;
     }

@@ -23,7 +23,7 @@ import sfo.it.harness.Reply;
 final class ApplicationClients {
     private static final List<Program> PROGRAMS =
             List.of(Program.CREATE, Program.SQLITE, Program.GIT, Program.LARGE_COPY);
-    /** Shorter than an outage, so that every program notices it, and long enough to leave the processors to the servers. */
+    /** Keeps the programs' own load out of the figures. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     private record Running(String name, boolean survivesFaults, RunningClient client) {}
@@ -45,8 +45,10 @@ final class ApplicationClients {
         createContinuousShareIfSupported(a);
         a.sfo.must("target create demo vm --volume tank --size 192M");
         busy = KernelClient.boot(cluster, 1);
-        idle = KernelClient.boot(cluster, 2);
-        dead = KernelClient.boot(cluster, 3);
+        // Clients with consecutive numbers run on different processors, so the repeated boots do not compete with the
+        // programs.
+        dead = KernelClient.boot(cluster, 2);
+        idle = KernelClient.boot(cluster, 3);
         idleMounts = mountShares(idle);
 
         Map<String, Mount> mounts = new LinkedHashMap<>();
@@ -59,6 +61,7 @@ final class ApplicationClients {
             // A soft mount gives up after 10 s, and repeats no request.
             startOnSmb("continuous SMB", true, "continuous", "hard");
         }
+        renewIdleAndDeadClients();
     }
 
     private void createContinuousShareIfSupported(Node active) {

@@ -17,6 +17,10 @@ enum Disruption {
         return this == POWER_CUT || this == DEAD_DISK;
     }
 
+    boolean movesTheGroup() {
+        return isFault() || this == UNDO || this == MOVE;
+    }
+
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');

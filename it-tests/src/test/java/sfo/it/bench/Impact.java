@@ -19,7 +19,7 @@ record Impact(Disruption event, double addressOutage, List<OnProgram> programs) 
             if (program.longestWait > addressOutage + MARGIN) {
                 misses.add(String.format(
                         Locale.ROOT,
-                        "%s: %s waited %.1f s, and the address was down for %.1f s",
+                        "%s: %s waited %.2f s, and the address was down for %.2f s",
                         event,
                         program.name,
                         program.longestWait,
