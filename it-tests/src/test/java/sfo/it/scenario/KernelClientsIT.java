@@ -35,14 +35,10 @@ class KernelClientsIT extends Scenario {
         List<RunningClient> errorFree = new ArrayList<>(start(nfs3, Program.CREATE, Program.APPEND));
         errorFree.addAll(start(busy.mount(Protocol.ISCSI, "vm"), Program.SQLITE, Program.COPY));
         errorFree.addAll(start(busy.mount(Protocol.NFS4, "n"), Program.values()));
-        // A move resets SMB connections, which fails the requests in flight.
+        // These may report an error, but must resume and lose nothing.
         List<RunningClient> all = new ArrayList<>(start(smb, Program.CREATE, Program.APPEND, Program.COPY));
+        all.add(nfs3.start(Program.SQLITE));
         all.addAll(errorFree);
-        // NFSv3 locks are off by default, and a guest mount cannot write to its own directories.
-        List<RunningClient> reportedOnly = List.of(
-                nfs3.attempt(Program.SQLITE),
-                smb.attempt(Program.SQLITE),
-                busy.mount(Protocol.SMB, "s", "guest", "nosharesock").attempt(Program.GIT));
         cluster.awaitReady(a);
         dead.cutPower();
 
@@ -53,7 +49,6 @@ class KernelClientsIT extends Scenario {
             System.out.println(program.report(since));
             program.assertNothingLost();
         }
-        reportedOnly.forEach(program -> System.out.println(program.report(since)));
 
         assertThat(errorFree).flatMap(program -> program.errors(since)).isEmpty();
         interrupted.assertNothingLost();
