@@ -107,6 +107,13 @@ final class QemuHealth implements VolumeHealth {
 
     /** Records the failed requests, except those with a visible cause, whose own fault ends with that cause. */
     void collectErrors(Call call) throws HostException {
+        // A diagnosis must not miss an error that the mirror's own probe is just recording.
+        synchronized (side.failedRequests) {
+            recordFailedRequests(call);
+        }
+    }
+
+    private void recordFailedRequests(Call call) throws HostException {
         MirrorRecord record = side.needRecord();
         boolean byKernel = record.role() == Role.PRIMARY && !side.front.daemon.running() && side.front.running();
         List<FailedRequests.Request> failed = side.failedRequests.take(

@@ -86,7 +86,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         this.renewal = new KeyRenewal(this);
         sides.afterProbe(QemuVolume::updateErrorHold);
         sides.afterProbe(QemuHealth::endRepeatedRead);
-        sides.afterProbe(this::recordHeldError);
+        sides.afterProbe(this::recordErrors);
         sides.afterProbe(renewal::apply);
         sides.afterProbe(this::watchOlderCopy);
         sides.afterProbe(this::protectBacking);
@@ -237,9 +237,9 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return new OlderCopy(exec, side, backing(side.group, volume), keptFolder(side.group, volume));
     }
 
-    /** The probe has emptied the daemon's log, and a held request causes no further error for the next agent to find. */
-    private void recordHeldError(QemuVolume side) throws HostException {
-        if (side.errorHold.isHolding()) {
+    /** The probe has emptied the daemon's log, so the next agent would not find these errors. */
+    private void recordErrors(QemuVolume side) throws HostException {
+        if (side.failedRequests.hasPending() && side.record().isPresent()) {
             new QemuHealth(this, side, side.needRecord().volume()).collectErrors(Call.within(ANSWER));
         }
     }

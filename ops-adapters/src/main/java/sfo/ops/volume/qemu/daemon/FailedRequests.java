@@ -90,6 +90,11 @@ public final class FailedRequests {
         return List.copyOf(found);
     }
 
+    /** Whether failures are known that {@link #take} has not returned yet. */
+    public boolean hasPending() {
+        return !reported.isEmpty();
+    }
+
     /** Whether the daemon has dropped a client because of a failed read since the last call. */
     public synchronized boolean takeDroppedRead() throws HostException {
         parse(readOutput());
