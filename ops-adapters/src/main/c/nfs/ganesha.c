@@ -259,8 +259,21 @@ static void end_request(void) {
     current = (struct execution){0};
 }
 
+/* A dropped request has no reply, so it ends only with its thread's next request or exit. */
+static pthread_key_t at_thread_exit;
+
+static void end_last_request(void *unused) {
+    (void) unused;
+    end_request();
+}
+
+__attribute__((constructor)) static void watch_thread_exits(void) {
+    if (pthread_key_create(&at_thread_exit, end_last_request) != 0) errx(1, "cannot create a thread key");
+}
+
 /* The request is counted before the check, so a drain that sees no request misses none. */
 static void await_admission(const struct request *request) {
+    pthread_setspecific(at_thread_exit, &current);
     for (end_request();; usleep(TICK_MICROSECONDS)) {
         current = (struct execution){.request = *request, .counted = true};
         requests_in_flight++;
@@ -281,24 +294,22 @@ static void admit_open(struct client *client) {
     }
 }
 
-static void admit_reclaim(uint8_t *message, size_t size, bool entitled) {
+/* Returns whether the server is in its grace period, which then lasts until the request ends. */
+static bool pin_server_grace(void) {
     pthread_mutex_lock(&transition);
     current.in_flight = server_in_grace;
-    current.translated = entitled && !server_in_grace;
     if (current.in_flight) reclaims_in_flight++;
-    if (current.translated) make_ordinary(message, size, &current.request);
     pthread_mutex_unlock(&transition);
+    return current.in_flight;
 }
 
-/*
- * Version 6 grants a blocked NFSv4 lock even if fcntl fails. No lock may therefore block while a client could release a
- * lock on a file that is still reserved.
- */
-static bool may_unlock_reserved_file(void) {
-    for (struct client *client = clients; client; client = client->next) {
-        for (struct hold *hold = client->holds; hold; hold = hold->next) {
-            if (is_reserved(hold->file, client->kind == V3 ? NULL : client)) return true;
-        }
+/* A handle's header ends with the length of the rest, and the rest ends with the kernel's handle. */
+static bool may_name_reserved_file(const struct request *request, const struct client *client) {
+    enum { HEADER = 5 };
+    if (request->handle_size < HEADER) return true;
+    size_t length = request->handle[HEADER - 1];
+    for (size_t size = 4; size <= length && HEADER + length <= request->handle_size; size += 4) {
+        if (is_reserved(hash_bytes(request->handle + HEADER + length - size, size), client)) return true;
     }
     return false;
 }
@@ -321,11 +332,15 @@ static void begin_request(int fd, const struct sockaddr *sender, uint8_t *messag
     struct client *client = requester();
     if (request.action == OPEN_FILE) admit_open(client);
     if (request.action == COMPLETE_RECLAIM && client) finish_reclaim(client);
-    if (request.blocking && !grace_over && may_unlock_reserved_file()) make_nonblocking(message, &request);
+    /* The server queues a blocked lock without fcntl. It would conflict with later reclaims, and could be granted. */
+    bool must_poll = request.blocking && !request.reclaim && !grace_over && may_name_reserved_file(&request, client);
     /* An NFSv3 client goes on using a lock that it could not reclaim, so a late reclaim is better than none. */
     bool entitled = request.v3 || (client && client->may_reclaim && client->kind == LINUX_V41);
     pthread_mutex_unlock(&mutex);
-    if (request.reclaim) admit_reclaim(message, size, entitled);
+    if ((!request.reclaim && !must_poll) || pin_server_grace()) return;
+    current.translated = request.reclaim && entitled;
+    if (current.translated) make_ordinary(message, size, &request);
+    if (must_poll) prevent_blocking(message, &request);
 }
 
 /* The RPC library waits for a fragment's header, then reads the fragment into one buffer without waiting. */

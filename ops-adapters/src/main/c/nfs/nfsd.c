@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "queue.h"
@@ -25,6 +26,8 @@
 #define BYPASS_SECONDS 1.2
 /* A connection that sends right after a bypass is still busy. */
 #define RENEWAL_SECONDS 1.02
+/* So is one that costs this much in a second, as with thousands of open files. */
+#define BUSY_PROCESSOR_SECONDS 0.05
 enum { BUSY_PACKETS_PER_SECOND = 100, TICK_MILLISECONDS = 50, LINGER_SECONDS = 1, LONGEST_OWNER = 1024 };
 
 /* An entry of CLIENTS. A client has two for a moment after it reboots. Its holds use the number as their descriptor. */
@@ -40,7 +43,7 @@ static struct instance {
 static struct connection {
     struct connection *next;
     struct packet last;
-    double counted_since, bypassed_until;
+    double counted_since, spent, bypassed_until;
     int packets;
 } *connections;
 
@@ -88,10 +91,17 @@ static void for_clients_of(uint64_t epoch, void (*action)(struct client *)) {
     if (!query(sql, read_client, action)) errx(1, "cannot read the database of nfsdcld: %s", sql);
 }
 
-static const char *stamp_of(uint64_t epoch) {
-    static char stamp[32];
-    snprintf(stamp, sizeof stamp, "nfsd %" PRIu64, epoch);
+/* A server changes one of these two numbers before it grants anything new. The second is zero outside a grace period. */
+static const char *read_stamp(void) {
+    static char stamp[40];
+    snprintf(stamp, sizeof stamp, "nfsd %u %u", (unsigned) query_number("SELECT current FROM grace"),
+             (unsigned) query_number("SELECT recovery FROM grace"));
     return stamp;
+}
+
+static void restamp_after_grace(void) {
+    static bool done;
+    if (!done && (done = query_number("SELECT recovery FROM grace") == 0)) store_holds(read_stamp());
 }
 
 /* The server's current clients. */
@@ -116,7 +126,7 @@ static struct client *client_named(const char *quoted) {
 
 static void add_instance(int number) {
     char line[4 * LONGEST_OWNER + 16], address[INET6_ADDRSTRLEN] = "";
-    struct instance found = {.next = instances, .number = number, .listed = true, .holding = true};
+    struct instance found = {.next = instances, .number = number, .listed = true};
     FILE *info = open_client_file(number, "info");
     if (!info) return; /* It is still being created, or has gone. */
     while (fgets(line, sizeof line, info)) {
@@ -230,6 +240,12 @@ static struct connection *connection_of(const struct packet *packet, double now)
     return *link;
 }
 
+/* NFSv4.0 has no sessions. */
+static bool may_use(const struct instance *instance, const struct connection *connection) {
+    return instance->minor_version > 0 ? instance->id == connection->last.client
+                                       : strcmp(instance->client->address, connection->last.address) == 0;
+}
+
 static enum verdict judge(const struct packet *packet) {
     double now = seconds_now();
     struct connection *connection = connection_of(packet, now);
@@ -237,14 +253,19 @@ static enum verdict judge(const struct packet *packet) {
     if (now - connection->counted_since > 1) {
         connection->counted_since = now;
         connection->packets = 0;
+        connection->spent = 0;
     }
-    bool busy = ++connection->packets > BUSY_PACKETS_PER_SECOND || now < connection->bypassed_until;
+    bool busy = ++connection->packets > BUSY_PACKETS_PER_SECOND || connection->spent > BUSY_PROCESSOR_SECONDS ||
+                now < connection->bypassed_until;
+    clock_t began = clock();
     list_instances();
     for (struct instance *instance = instances; instance; instance = instance->next) {
-        bool own = instance->id == connection->last.client;
+        bool own = may_use(instance, connection);
         if (own && busy) instance->busy_until = seconds_now() + BYPASS_SECONDS;
-        if ((own || strcmp(instance->client->address, packet->address) == 0) && !record(instance)) return DROP;
+        if (!own && strcmp(instance->client->address, packet->address) != 0) continue;
+        if (!(instance->holding ? add_hold(instance->client, ALL_FILES, instance->number) : record(instance))) return DROP;
     }
+    connection->spent += (double) (clock() - began) / CLOCKS_PER_SEC;
     return busy ? SEND_AND_BYPASS : SEND;
 }
 
@@ -257,7 +278,7 @@ static void send_reply(const struct packet *packet) {
     struct connection *connection = connection_of(packet, now);
     connection->bypassed_until = now + RENEWAL_SECONDS;
     for (struct instance *instance = instances; instance; instance = instance->next) {
-        if (instance->id == connection->last.client) instance->busy_until = now + BYPASS_SECONDS;
+        if (may_use(instance, connection)) instance->busy_until = now + BYPASS_SECONDS;
     }
 }
 
@@ -318,7 +339,7 @@ static void load_previous_clients(void) {
     for (double end = seconds_now() + 10; !query("SELECT * FROM grace", NULL, NULL) && seconds_now() < end;) usleep(10000);
     uint64_t epoch = query_number("SELECT current FROM grace"), interrupted = query_number("SELECT recovery FROM grace");
     for_clients_of(interrupted ? interrupted : epoch, allow_reclaim);
-    load_holds(stamp_of(epoch));
+    load_holds(read_stamp());
     for (struct client *client = clients; client; client = client->next) {
         if (client->kind == V3) add_hold(client, ALL_FILES, UNRECLAIMED);
     }
@@ -329,6 +350,7 @@ static void serve(uint64_t epoch, bool queued) {
     bool ready = false;
     for (unsigned tick = 0; access(join_path(path, run_directory, "stopping"), F_OK) != 0; tick++) {
         bool settled = advance_grace(epoch);
+        if (queued) restamp_after_grace();
         if (tick % 10 == 0) scan(!queued);
         maintain_holds(LINGER_SECONDS);
         report_waits(false);
@@ -349,13 +371,14 @@ int main(void) {
     if (!queued) warnx("this kernel cannot queue packets with nftables; after a crash, the next server waits for all clients");
     if (system("rpc.nfsd") != 0) errx(1, "rpc.nfsd failed");
     uint64_t epoch = query_number("SELECT current FROM grace");
-    store_holds(queued ? stamp_of(epoch) : "incomplete");
+    store_holds(queued ? read_stamp() : "incomplete");
     serve(epoch, queued);
 
     /* No reply leaves a server that is stopping, so this list is exact. */
     for (struct instance *instance = instances; instance; instance = instance->next) instance->busy_until = 0;
     scan(true);
     maintain_holds(0);
-    if (!queued) store_holds(stamp_of(epoch));
+    if (queued) restamp_after_grace();
+    else store_holds(read_stamp());
     return 0;
 }

@@ -213,8 +213,13 @@ static void rewrite_list(void) {
 static bool was_list_replaced(void) {
     char path[PATH_MAX];
     struct stat now;
-    return stat(join_path(path, state_directory, LIST), &now) != 0 || now.st_ino != list.written.st_ino ||
-           now.st_size != list.written.st_size || now.st_mtime != list.written.st_mtime;
+    if (stat(join_path(path, state_directory, LIST), &now) != 0) {
+        /* A missing list is safe, and a new one would make a removal of its directory fail. */
+        list.retry_at = seconds_now() + 1;
+        list.outdated = true;
+        return false;
+    }
+    return now.st_ino != list.written.st_ino || now.st_size != list.written.st_size || now.st_mtime != list.written.st_mtime;
 }
 
 bool add_hold(struct client *client, uint64_t file, int descriptor) {

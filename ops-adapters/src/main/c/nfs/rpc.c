@@ -62,6 +62,12 @@ static size_t offset_if_set(struct reader *in) {
     return number(in) ? in->offset - WORD : 0;
 }
 
+static void read_handle(struct reader *in, struct request *request) {
+    request->handle_size = number(in);
+    request->handle = in->bytes + in->offset;
+    skip(in, (request->handle_size + WORD - 1) / WORD);
+}
+
 static void read_open(struct reader *in, struct request *request) {
     skip(in, 2); /* seqid, share_access */
     request->denies = number(in) != 0;
@@ -83,8 +89,11 @@ static enum action read_compound(struct reader *in, struct request *request) {
             request->client = client_of_session(in);
             skip(in, 6);
             break;
-        case PUTFH:
-        case LOOKUP: skip_opaque(in); break;
+        case PUTFH: read_handle(in, request); break;
+        case LOOKUP:
+            request->handle_size = 0;
+            skip_opaque(in);
+            break;
         case GETATTR: skip(in, number(in)); break;
         case ACCESS: skip(in, 1); break;
         case PUTROOTFH:
@@ -120,12 +129,17 @@ static enum action read_nlm(struct reader *in, uint32_t procedure, struct reques
     case NLM_TEST_MSG: return TEST_LOCK;
     case NLM_LOCK:
     case NLM_LOCK_MSG:
-    case NLM_NM_LOCK:
-        skip(in, 2);                                 /* block, exclusive */
-        for (int i = 0; i < 3; i++) skip_opaque(in); /* caller_name, fh, oh */
-        skip(in, 5);                                 /* svid, l_offset, l_len */
+    case NLM_NM_LOCK: {
+        bool blocks = number(in);
+        skip(in, 1);     /* exclusive */
+        skip_opaque(in); /* caller_name */
+        read_handle(in, request);
+        skip_opaque(in); /* oh */
+        skip(in, 5);     /* svid, l_offset, l_len */
+        request->blocking = blocks ? in->offset : 0;
         request->reclaim = offset_if_set(in);
         return LOCK_FILE;
+    }
     case NLM_SHARE:
         for (int i = 0; i < 3; i++) skip_opaque(in); /* caller_name, fh, oh */
         request->denies = number(in) != 0;
@@ -160,8 +174,9 @@ void make_ordinary(uint8_t *message, size_t size, const struct request *request)
     if (is_claim) memmove(field + WORD, field + 2 * WORD, size - request->reclaim - 2 * WORD);
 }
 
-void make_nonblocking(uint8_t *message, const struct request *request) {
-    message[request->blocking + WORD - 1] -= READW_LT - READ_LT;
+void prevent_blocking(uint8_t *message, const struct request *request) {
+    uint8_t *lowest = message + request->blocking + WORD - 1;
+    *lowest = request->v3 ? true : *lowest - (READW_LT - READ_LT);
 }
 
 uint64_t client_of_reply(const uint8_t *message, size_t size) {

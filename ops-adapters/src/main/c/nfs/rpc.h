@@ -28,8 +28,11 @@ struct request {
     bool denies;
     /* The offset of the field that makes it a reclaim, or zero. */
     size_t reclaim;
-    /* The offset of the type of a blocking NFSv4 lock, or zero. */
+    /* For a blocking lock, the offset of the field that prevent_blocking changes. Otherwise zero. */
     size_t blocking;
+    /* The file handle, within the message. Its size is zero if the request selects the file in another way. */
+    const uint8_t *handle;
+    size_t handle_size;
 };
 
 /* Returns false if the message is not an RPC call. */
@@ -38,8 +41,11 @@ bool read_request(const uint8_t *message, size_t size, struct request *request);
 /* Turns a reclaim into the ordinary request for the same open or lock. An open must be of NFSv4.1 or later. */
 void make_ordinary(uint8_t *message, size_t size, const struct request *request);
 
-/* The client then polls for the lock. */
-void make_nonblocking(uint8_t *message, const struct request *request);
+/*
+ * Makes the client poll for a lock. An NFSv3 request becomes a reclaim, which a server outside its grace period answers
+ * with "in grace".
+ */
+void prevent_blocking(uint8_t *message, const struct request *request);
 
 /* The client of the session in a reply, or zero. */
 uint64_t client_of_reply(const uint8_t *message, size_t size);

@@ -101,7 +101,7 @@ record LinuxStartChecks(
                 found.addAll(domain(smb, call));
             } else if (resource instanceof Resource.NfsServer nfs) {
                 found.addAll(broken(nfs));
-                found.addAll(state(Path.of(nfs.state()), NfsLocks.enabled(nfs.shares()), "v4recov", "v4old", "statd"));
+                found.addAll(state(Path.of(nfs.state()), NfsLocks.areNeeded(nfs), "v4recov", "v4old", "statd"));
             } else if (resource instanceof Resource.IscsiServer) {
                 found.addAll(broken(resource));
             } else if (resource instanceof Resource.SystemdUnit unit) {

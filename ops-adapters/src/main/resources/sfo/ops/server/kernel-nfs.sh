@@ -38,15 +38,15 @@ start)
     # If the monitor cannot record a client, lockd refuses each NFSv3 lock at once.
     mkdir -p /run/no-locks/current /run/no-locks/previous
     mkdir -m 500 /run/no-locks/current/sm
-    if command -v rpc.statd >/dev/null; then
-        /bin/sh "$2/status-monitor.sh" "$2" "${SFO_NFS_MONITOR:-/run/no-locks}" "$SFO_NFS_GRACE"
-    fi
+    /bin/sh "$2/status-monitor.sh" "$2" "${SFO_NFS_MONITOR:-/run/no-locks}" "$SFO_NFS_GRACE" ||
+        [ -z "${SFO_NFS_MONITOR:-}" ] || printf 'rpc.statd did not start; see %s' "$2/output.log" >"$2/no-monitor"
     # The host's /run is often mounted noexec.
     install "$2/nfsd-recovery" /run
     /run/nfsd-recovery || {
         echo "nfsd-recovery has failed; grace periods will wait for all clients"
         rm -f "$SFO_NFS_STATE/nfs-holders" "$2/waits"
         sync "$SFO_NFS_STATE"
+        nft delete table inet sfo_nfsd 2>/dev/null || : # It may be absent.
         rpc.nfsd
         : >"$2/ready"
     }
@@ -64,7 +64,7 @@ table inet sfo_nfsd {
         type filter hook output priority 0
         ip daddr . tcp dport @busy4 accept
         ip6 daddr . tcp dport @busy6 accept
-        tcp sport 2049 queue num 2049 bypass
+        tcp sport 2049 queue num 2049
     }
     chain released {
         type filter hook output priority 1

@@ -70,8 +70,9 @@ notify() {
     while read -r _ _ _ address _; do
         until [ -e "$work/${address%/*}/open" ]; do sleep 0.05; done
     done <$work/addresses
-    # A client does not report that it has reclaimed everything, so it gets 10 s after it has answered. Until its record is
-    # removed, the server protects its locks, and another failover notifies it again.
+    # A client does not report that it has reclaimed everything, so it gets 10 s after it has answered. If it has not
+    # reached the lock manager, it gets 45 s, for a network break and the retry after it.
+    # Until its record is removed, the server protects its locks, and another failover notifies it again.
     mkdir $work/answered
     for second in $(seq "$grace"); do
         sleep 1
@@ -81,7 +82,9 @@ notify() {
             set -- "$work"/*/sm.bak/"${record##*/}"
             if [ -e "$answered" ]; then
                 read -r since <"$answered"
-                [ $((second - since)) -lt 9 ] || rm -f "$record"
+                [ -e "$answered.returned" ] && limit=9 || limit=44
+                [ $((second - since)) -lt "$limit" ] || rm -f "$record"
+                [ ! -e "/var/lib/nfs/sm/${record##*/}" ] || : >"$answered.returned"
             elif [ ! -e "$1" ]; then
                 echo "$second" >"$answered"
             fi

@@ -272,7 +272,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         servers.await(server, () -> "finish starting", () -> Files.exists(server.file(READY)), call);
     }
 
-    /** The kernel serves on without its daemons. The list of holders stays valid only if no reply leaves after them. */
+    /** Stops all replies, so that the list of holders can be made exact. Otherwise the next server waits for more clients. */
     private void finishRecords(NfsServer resource, Server server, Call call) throws HostException {
         if (!Files.exists(server.file(RECOVERY)) || Files.exists(server.file("stopping")) || !serves(resource, call)) {
             return;
@@ -289,9 +289,6 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
             while (recovery.get().isAlive() && !wait.left().isZero()) {
                 RunFiles.pause();
             }
-        } else {
-            recovery.ifPresent(ProcessHandle::destroyForcibly);
-            NfsGrace.discardHolders(Path.of(resource.state()), call);
         }
     }
 

@@ -68,16 +68,6 @@ public final class NfsGrace {
         return argv;
     }
 
-    /** Makes the next server wait for every client. */
-    static void discardHolders(Path state, Call call) {
-        try {
-            RunFiles.delete(state.resolve("nfs-holders"));
-        } catch (HostException e) {
-            // A server must stop even if its volume has failed.
-            call.progress().accept(String.valueOf(e.getMessage()));
-        }
-    }
-
     /** The clients for which the server is waiting. */
     public List<Reason> current() throws HostException {
         return waits("now").stream()

@@ -1,8 +1,11 @@
 package sfo.ops.share.nfs;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import sfo.ops.api.HostException;
+import sfo.ops.server.RunFiles;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource.NfsServer;
@@ -41,5 +44,14 @@ public final class NfsLocks {
                 throw new HostException(
                         "share " + share.name() + ", " + OPTION + " = '" + value + "': expected true or false");
         };
+    }
+
+    /** Whether a server that cannot write its lock records must not be started, because clients rely on NFSv3 locks. */
+    public static boolean areNeeded(NfsServer server) throws HostException {
+        Path monitored = Path.of(server.state(), "statd/current/sm");
+        return enabled(server.shares())
+                || (enabled(server)
+                        && Files.isDirectory(monitored)
+                        && !RunFiles.list(monitored).isEmpty());
     }
 }

@@ -62,7 +62,7 @@ final class StatusMonitor {
         }
     }
 
-    /** Present if {@link #prepare} returned no directory. */
+    /** Present if {@link #prepare} returned no directory, or the monitor did not start. */
     static Optional<Reason> failure(Server server) throws HostException {
         return Optional.of(RunFiles.read(server.file(FAILURE)))
                 .filter(cause -> !cause.isEmpty())

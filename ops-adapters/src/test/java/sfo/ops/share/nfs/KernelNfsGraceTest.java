@@ -70,4 +70,19 @@ class KernelNfsGraceTest extends NfsGraceContract {
 
         assertThat(client(RIVAL).lock("n", "file")).isEqualTo(Nfs41Client.GRACE);
     }
+
+    @Test
+    void noticesAnEarlierReleaseThatEndedAnInterruptedGracePeriod() throws Exception {
+        client("VMware ESXi");
+        restart();
+        String stored = Files.readString(list);
+        grace.end(call());
+        Nfs41Client holder = client(HOLDER);
+        until(() -> holder.lock("n", "file") == 0);
+        stop();
+        Files.writeString(list, stored);
+        start();
+
+        assertThat(client(RIVAL).lock("n", "file")).isEqualTo(Nfs41Client.GRACE);
+    }
 }

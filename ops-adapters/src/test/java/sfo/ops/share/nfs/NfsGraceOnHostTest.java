@@ -95,4 +95,18 @@ class NfsGraceOnHostTest extends NfsGraceContract {
 
         assertThat(client(HOLDER).remove("n", "other")).isZero();
     }
+
+    /** A queued lock would conflict with the holder's remaining reclaims. */
+    @Test
+    void noLockIsQueuedOnAReservedFile() throws Exception {
+        Nfs41Client before = holder();
+        restart();
+        Nfs41Client holder = returning(HOLDER);
+        assertThat(holder.reclaim(before)).isZero();
+
+        assertThat(version3.lockOrQueue("file")).isEqualTo(NlmClient.GRACE);
+        assertThat(version3.lockOrQueue("other")).isZero();
+        completeReclaim(holder);
+        assertThat(version3.lockOrQueue("file")).as("NLM4_BLOCKED").isEqualTo(3);
+    }
 }

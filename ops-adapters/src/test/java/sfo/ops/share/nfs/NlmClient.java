@@ -17,14 +17,18 @@ record NlmClient(ServerHost host) {
     private static final int PROGRAM = 100021;
 
     int lock(String file) throws HostException {
-        return host.client.call(() -> request(file, 0), Sandbox.call());
+        return host.client.call(() -> request(file, 0, 0), Sandbox.call());
+    }
+
+    int lockOrQueue(String file) throws HostException {
+        return host.client.call(() -> request(file, 1, 0), Sandbox.call());
     }
 
     int reclaim(String file) throws HostException {
-        return host.client.call(() -> request(file, 1), Sandbox.call());
+        return host.client.call(() -> request(file, 0, 1), Sandbox.call());
     }
 
-    private static int request(String file, int reclaim) throws IOException {
+    private static int request(String file, int block, int reclaim) throws IOException {
         byte[] export = handle(call(20048, 100005, 3, 1, new Rpc.Xdr().text("/n")));
         byte[] handle =
                 handle(call(2049, 100003, 3, 3, new Rpc.Xdr().opaque(export).text(file)));
@@ -36,10 +40,10 @@ record NlmClient(ServerHost host) {
                         new Rpc.Xdr().number(PROGRAM).number(4).number(6).number(0))
                 .getInt();
         assertThat(port).as("the lock manager's port").isPositive();
-        // An exclusive lock on the whole file, which does not block
+        // An exclusive lock on the whole file
         Rpc.Xdr lock = new Rpc.Xdr()
                 .text("1")
-                .number(0)
+                .number(block)
                 .number(1)
                 .text("client")
                 .opaque(handle)
