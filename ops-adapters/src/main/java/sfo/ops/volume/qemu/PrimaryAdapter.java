@@ -14,6 +14,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Tools;
+import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.state.Claims;
 import sfo.ops.volume.state.MirrorRecord;
@@ -245,6 +246,13 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
             }
             side.stopResync(call);
             if (side.coreDaemon.running() && side.needRecord().sync() == Sync.REPLICATING) {
+                if (side.front.daemon.running()
+                        && new QemuHealth(mirror, side, side.needRecord().volume())
+                                .hasFailed(DiskErrors.Failure.READ, call)) {
+                    // It may still be repeating a read-ahead, and QEMU 10 aborts if it reconnects while the mirror
+                    // ends.
+                    side.front.abort(call);
+                }
                 Primary.disconnect(side, call);
             }
             side.save(demoted(side, before.get("served").equals("yes"), call));
