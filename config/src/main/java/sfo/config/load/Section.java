@@ -102,7 +102,7 @@ public final class Section {
         return List.copyOf(texts);
     }
 
-    /** As {@link #texts}, for values that must not appear in an error message. */
+    /** Like {@link #texts}, for values that must not appear in an error message. */
     List<String> secretTexts(String key, String expected) {
         if (!has(key)) {
             return List.of();
@@ -114,7 +114,7 @@ public final class Section {
         return List.of();
     }
 
-    /** Relative to the settings file. */
+    /** Reads a path. A relative one is resolved against the settings file's directory. */
     Path path(String key) {
         String text =
                 text(key, "a path, absolute or relative to the settings file's directory", UnaryOperator.identity());
@@ -259,7 +259,7 @@ public final class Section {
         return has(key) ? scalar(Objects.requireNonNull(object.get(key)), key, read) : Optional.empty();
     }
 
-    /** As {@link #value}, and a missing key is a problem. */
+    /** Like {@link #value}, but also reports a missing key as a problem. */
     public <T> Optional<T> required(String key, String expected, Function<String, T> read) {
         if (!has(key)) {
             problems.add(new Problem(file.toString(), line(), at + key, NOTHING, expected));

@@ -47,7 +47,7 @@ public record Settings(
     /** The default interval of snapshot replication. */
     public static final Duration SNAPSHOT_EVERY = Duration.ofSeconds(30);
 
-    /** With the settings of version 0.1.0. */
+    /** The constructor of version 0.1.0, kept for compatibility. */
     public Settings(
             String appliance,
             Path data,
@@ -127,7 +127,7 @@ public record Settings(
                 List.of());
     }
 
-    /** For an agent that is not a witness, with the default replication settings. */
+    /** Creates settings for an agent that is not a witness, with the default replication settings. */
     public Settings(
             String appliance,
             Path data,
@@ -240,7 +240,7 @@ public record Settings(
         return peers.stream().filter(peer -> !peer.witness()).toList();
     }
 
-    /** @param embedded the folder of the embedded adapters; empty for the real ones */
+    /** @param embedded the directory of the embedded adapters; empty for the real ones */
     public record Adapters(Optional<Path> embedded) {}
 
     public record Backups(Duration every, int keep, Duration verifyEvery) {}

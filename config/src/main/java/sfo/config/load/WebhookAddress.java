@@ -35,7 +35,7 @@ public record WebhookAddress(Format format, URI url) {
         }
     }
 
-    /** Empty unless the text has the expected form. */
+    /** Parses an entry; empty if it is malformed. */
     public static Optional<WebhookAddress> parse(String text) {
         return Stream.of(Format.values())
                 .filter(format ->

@@ -30,7 +30,7 @@ public record Answer(ExitCode exit, String text, List<Reason> reasons, Optional<
         return new Answer(exit, text, List.of(), Optional.empty());
     }
 
-    /** For arguments that break a rule. */
+    /** Returns the result for invalid arguments. */
     public static Answer invalid(Throwable error) {
         return new Answer(ExitCode.USAGE, String.valueOf(error.getMessage()), Invalid.reasons(error), Optional.empty());
     }

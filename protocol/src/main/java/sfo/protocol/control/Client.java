@@ -37,7 +37,7 @@ public final class Client {
     /** How long to wait for an agent that systemd has just started. */
     private static final long START_NANOS = 20_000_000_000L;
 
-    /** Where systemd keeps a link for each unit that runs, and the socket of the agent's unit. Tests replace them. */
+    /** The directory in which systemd links each running unit. Tests replace it and the agent's socket path below. */
     Path units = Path.of("/run/systemd/units");
 
     String serviceSocket = DEFAULT_SOCKET;
@@ -95,7 +95,7 @@ public final class Client {
         Runtime.getRuntime().halt(exit);
     }
 
-    /** Runs on Ctrl-C only: otherwise the client halts. */
+    /** A shutdown hook that runs only on Ctrl-C, because every other exit halts the JVM. */
     private static final class Detached extends Thread {
         private final Client client;
 

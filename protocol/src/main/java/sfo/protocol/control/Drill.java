@@ -20,7 +20,7 @@ public record Drill(
     public enum Outcome {
         PASSED,
         FAILED,
-        /** Not run, because something that it needs failed. Only for a check. */
+        /** The check did not run because a prerequisite failed. A whole drill never has this outcome. */
         SKIPPED,
         /** Ended by a failover or by a change of the mirror. It proves nothing. */
         INTERRUPTED

@@ -4,13 +4,13 @@ package sfo.protocol.control;
 public enum ExitCode {
     DONE(0),
     USAGE(2),
-    /** refused; no changes were made */
+    /** The command was refused, and no changes were made. */
     REFUSED(3),
-    /** failed and fully rolled back */
+    /** The operation failed and was fully rolled back. */
     ROLLED_BACK(4),
     NEEDS_ATTENTION(5),
     NO_AGENT(6),
-    /** another operation is running, or another claim came first */
+    /** Another operation is running, or another claim came first. */
     BUSY(7);
 
     private final int code;

@@ -29,7 +29,7 @@ public final class Frame {
     public static final String OUT = "out";
     public static final String ERR = "err";
     public static final String ASK = "ask";
-    /** Beside {@link #ASK}: the answer must not be shown while it is typed. */
+    /** Accompanies {@link #ASK} when the terminal must not echo the answer. */
     public static final String SECRET = "secret";
 
     public static final String LIVE = "live";
@@ -60,7 +60,7 @@ public final class Frame {
         return fields.containsKey(name);
     }
 
-    /** The text, or {@code otherwise} if there is none of that name. */
+    /** Returns the named string field, or {@code otherwise} if it is absent. */
     public String text(String name, String otherwise) {
         Object value = fields.get(name);
         return value instanceof String text ? text : otherwise;
@@ -75,7 +75,7 @@ public final class Frame {
         return Boolean.TRUE.equals(fields.get(name));
     }
 
-    /** The list, empty if there is none of that name. */
+    /** Returns the named list field, or an empty list if it is absent. */
     public List<String> texts(String name) {
         List<String> texts = new ArrayList<>();
         if (fields.get(name) instanceof List<?> list) {

@@ -53,7 +53,7 @@ public final class Import {
 
     /** @param why the cause, with a command to type if there is one */
     public record Skipped(String file, String what, String why) implements Item {
-        /** False for a remark on a whole file or on its global settings. */
+        /** Returns false if the entry concerns a whole file or its global settings. */
         @JsonIgnore
         public boolean isShare() {
             return !what.equals(file) && !what.startsWith("[global]");
@@ -74,7 +74,7 @@ public final class Import {
     }
 
     /**
-     * What {@code sfo share import} would do, or did.
+     * The planned or actual result of {@code sfo share import}.
      *
      * @param found the number of shares in the files, including those that are refused
      * @param missingDirectories the directories that do not exist before the import, each as {@code VOLUME:DIRECTORY}

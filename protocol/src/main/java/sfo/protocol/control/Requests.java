@@ -116,7 +116,7 @@ public final class Requests {
             MAINTENANCE_OFF,
             /** Makes the appliance the standby, to which the volumes are mirrored. */
             REPLICA,
-            /** The same, even if it has writes that the active appliance never received. */
+            /** Like {@link #REPLICA}, but also discards writes that the active appliance never received. */
             REPLICA_OVERWRITE
         }
     }
@@ -134,14 +134,14 @@ public final class Requests {
             List<String> more,
             List<String> fewer,
             Optional<String> override) {
-        /** Without an override. */
+        /** Creates a change without an override. */
         public TermsChange(String group, Optional<Optional<Lease>> lease, List<String> more, List<String> fewer) {
             this(group, lease, more, fewer, Optional.empty());
         }
     }
 
     /**
-     * New settings for one failover interface. Whatever is empty stays as it is.
+     * New settings for one failover interface. Empty fields keep their current values.
      *
      * @param addresses replace all addresses
      * @param gateways replace all gateways; an empty list removes them
@@ -262,7 +262,7 @@ public final class Requests {
             List<String> initiators,
             List<String> clients,
             Optional<Chap> chap) {
-        /** Without CHAP. */
+        /** Creates a target without CHAP. */
         public NewTarget(
                 String group,
                 String name,
@@ -283,7 +283,7 @@ public final class Requests {
             List<NewLun> added,
             List<Integer> removed,
             Optional<Optional<Chap>> chap) {
-        /** Keeps the CHAP credentials. */
+        /** Creates a change that keeps the CHAP credentials. */
         public TargetChange(
                 String group,
                 String name,

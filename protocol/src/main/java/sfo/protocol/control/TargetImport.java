@@ -8,13 +8,13 @@ import sfo.protocol.model.IscsiTarget;
 public final class TargetImport {
     private TargetImport() {}
 
-    /** @param path of its file or device, on the host that served it */
+    /** @param path the LUN's file or device on the original host */
     public record FoundLun(int number, String path, Optional<String> serial, Optional<Long> bytes) {}
 
     /**
-     * A target as it was served. Everyone could log in if there are neither initiators nor clients.
+     * A target as the other server defines it. It is open to everyone if it lists neither initiators nor clients.
      *
-     * @param lost settings that a group's server does not take, and other differences
+     * @param lost the unsupported settings, and other differences after the import
      */
     public record Found(
             String file,
@@ -30,6 +30,6 @@ public final class TargetImport {
 
     public record Taken(IscsiTarget target, List<String> lost) {}
 
-    /** What {@code sfo target import} would do, or did. */
+    /** The planned or actual result of {@code sfo target import}. */
     public record View(String group, List<Taken> targets, List<Skipped> skipped) {}
 }

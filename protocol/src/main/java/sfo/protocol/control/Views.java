@@ -118,7 +118,7 @@ public final class Views {
             health = Objects.requireNonNullElse(health, Optional.empty());
         }
 
-        /** Without the health report of the appliance that owns the claim. */
+        /** Creates a view without the active appliance's health report. */
         public GroupView(
                 GroupDefinition definition,
                 GroupState state,
@@ -145,7 +145,7 @@ public final class Views {
                     false);
         }
 
-        /** Without a drill. */
+        /** Creates a view without a drill result. */
         public GroupView(
                 GroupDefinition definition,
                 GroupState state,
@@ -159,7 +159,7 @@ public final class Views {
             this(definition, state, claim, servedHere, waiting, mirrors, backups, reasons, operation, Optional.empty());
         }
 
-        /** With the last drill on this appliance. */
+        /** Returns a copy with the result of this appliance's last drill. */
         public GroupView withDrill(Optional<Drill> last) {
             return new GroupView(
                     definition,
@@ -176,7 +176,10 @@ public final class Views {
                     moved);
         }
 
-        /** With the newest backup in {@code all} for each pair of a backed-up member and a storing member. */
+        /**
+         * Returns a copy with the newest backup in {@code all} for each pair of a backed-up member and a storing
+         * member.
+         */
         public GroupView withBackups(List<BackupView> all) {
             Map<List<String>, BackupView> newest = new LinkedHashMap<>();
             all.stream()
@@ -246,7 +249,7 @@ public final class Views {
             handOverStarted = Objects.requireNonNullElse(handOverStarted, Optional.empty());
         }
 
-        /** With the fields of version 0.1.0. */
+        /** The constructor of version 0.1.0, kept for compatibility. */
         public SagaView(
                 String id,
                 String group,
@@ -280,7 +283,7 @@ public final class Views {
                     false);
         }
 
-        /** An operation that nothing has continued. */
+        /** Creates the view of an operation that no undo, move or reboot has continued. */
         public SagaView(
                 String id,
                 String group,
@@ -316,7 +319,7 @@ public final class Views {
             return handOverStarted.orElse(started);
         }
 
-        /** From {@link #lastStarted} to the end; empty while it runs, and if it was reopened. */
+        /** The time from {@link #lastStarted} to the end; empty if the operation is running or was reopened. */
         public Optional<Duration> duration() {
             return ended.filter(end -> !reopened && !end.isBefore(lastStarted()))
                     .map(end -> Duration.between(lastStarted(), end));
@@ -359,7 +362,7 @@ public final class Views {
             String hash,
             long estimatedMillis,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> fence) {
-        /** For a plan without fencing. */
+        /** Creates the view of a plan without fencing. */
         public PlanView(Plan plan, String hash, long estimatedMillis) {
             this(plan, hash, estimatedMillis, Optional.empty());
         }

@@ -37,7 +37,7 @@ import sfo.protocol.model.ReplicaRecord;
     @JsonSubTypes.Type(value = GroupEvent.Destroyed.class, name = "group-destroyed")
 })
 public sealed interface GroupEvent extends StoredEvent {
-    /** Stands for the events from {@code first} to {@code ordinal}, which later ones made obsolete. */
+    /** A placeholder for the obsolete events from {@code first} to {@code ordinal}. */
     record Compacted(long ordinal, long first) implements GroupEvent {}
 
     /** A newer definition. */
@@ -46,7 +46,7 @@ public sealed interface GroupEvent extends StoredEvent {
     /** A new highest claim: made by this appliance, acknowledged to a peer, or learned from one. */
     record ClaimKnown(long ordinal, Claim claim, String why, Instant at) implements GroupEvent {}
 
-    /** Another claim of the same generation: only an operator resolves it. */
+    /** A different claim of the same generation was found. Only an operator can resolve the conflict. */
     record ConflictFound(long ordinal, Claim other, Instant at) implements GroupEvent {}
 
     /** A saga has made this appliance serve the group under the known claim, in this boot. */
@@ -80,7 +80,7 @@ public sealed interface GroupEvent extends StoredEvent {
     /** This appliance votes again, because it has heard from all others or an operator has resolved the group. */
     record CaughtUp(long ordinal, String why, Instant at) implements GroupEvent {}
 
-    /** The owner of this claim passes frames only while a majority confirms it. {@link Claim#NONE} records an override of that. */
+    /** The claim's owner serves under an isolation lease. {@link Claim#NONE} records that the lease was overridden. */
     record Leased(long ordinal, Claim claim, Instant at) implements GroupEvent {}
 
     /** The extended leases that may still be running. Replaces any earlier list. */

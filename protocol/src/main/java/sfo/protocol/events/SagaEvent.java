@@ -39,12 +39,12 @@ import sfo.protocol.plan.Plan;
 public sealed interface SagaEvent extends StoredEvent {
     /** Why a plan is carried out. */
     enum Kind {
-        /** the first start of a group on its home */
+        /** The first start of a group on its home. */
         START,
         FAILOVER,
         /** A restart after the active appliance has rebooted, or after a failed handover. */
         RESUME,
-        /** on the destination of an undo or a move, by the active appliance's permit */
+        /** A start on the destination of an undo or move, under a permit from the active appliance. */
         HAND_OVER
     }
 
@@ -68,7 +68,7 @@ public sealed interface SagaEvent extends StoredEvent {
     /** The state of each resource before any change, by step id. */
     record Checkpointed(long ordinal, Map<String, Facts> before, Instant at) implements SagaEvent {}
 
-    /** The step's resource will be applied; its inverse is: revert that resource to {@code before}. */
+    /** The step is about to be applied. A rollback reverts its resource to {@code before}. */
     record StepIntended(long ordinal, String step, Facts before, Instant at) implements SagaEvent {}
 
     record StepDone(long ordinal, String step, long millis, Instant at) implements SagaEvent {}
@@ -151,7 +151,7 @@ public sealed interface SagaEvent extends StoredEvent {
     /** The adjusted plan is in effect if {@code done}; otherwise the previous plan has been restored. */
     record AdjustEnded(long ordinal, boolean done, String why, Instant at) implements SagaEvent {}
 
-    /** Stands for the events from {@code first} to {@code ordinal}, which later ones made obsolete. */
+    /** A placeholder for the obsolete events from {@code first} to {@code ordinal}. */
     record Compacted(long ordinal, long first) implements SagaEvent {}
 
     record Ended(long ordinal, Outcome outcome, List<String> openItems, Instant at) implements SagaEvent {}

@@ -1,4 +1,7 @@
-/** What is stored in the journal. Append-only: explicit names and versions, never renamed, one golden file per version. */
+/**
+ * The journal's events. Each has an explicit name and version, and one golden file per version. They are never renamed
+ * or removed.
+ */
 @NullMarked
 package sfo.protocol.events;
 

@@ -1,4 +1,4 @@
-/** The one JSON mapper of everything stored or shown. */
+/** The JSON mapper for all stored and printed data. */
 @NullMarked
 package sfo.protocol.json;
 

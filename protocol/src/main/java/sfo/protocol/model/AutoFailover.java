@@ -4,11 +4,11 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Automatic failover of a group, while it is turned on.
+ * The state of a group's automatic failover while it is enabled.
  *
- * @param since when an operator last turned it on, which also ends a stop
- * @param last when the last automatic failover since then ended
- * @param suspended whether it has stopped itself after repeated failovers
+ * @param since when an operator last enabled it, which also ends a suspension
+ * @param last when the latest automatic failover after {@code since} ended
+ * @param suspended whether it has suspended itself after repeated failovers
  */
 public record AutoFailover(Instant since, Optional<Instant> last, boolean suspended) {
     /** How long a primary acknowledges no write after it loses its replica. The mirror and the failover rules must agree. */

@@ -169,7 +169,9 @@ public record AutoService(
         return snapshotPrefix() + STAMP.format(at);
     }
 
-    /** For Previous Versions, Samba expects the date at the first "-20" in a snapshot's name. */
+    /**
+     * The prefix of this service's snapshot names. For Previous Versions, Samba expects the date at the first "-20".
+     */
     private String snapshotPrefix() {
         return (kind == Kind.SNAP ? name.replace("-20", ".20") : name) + "-";
     }

@@ -6,7 +6,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 
-/** The MAC that a failover interface has unless the operator gives one. */
+/** Derives the default MAC address of a failover interface. */
 public final class AutomaticMac {
     private AutomaticMac() {}
 

@@ -5,15 +5,15 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * What the signature of a config backup covers; through {@code sha256} it covers the payload too.
+ * The signed part of a config backup. The signature covers the payload through {@code sha256}.
  *
- * @param format of the backup itself; a newer one is refused by an older agent
+ * @param format the version of the backup format; an agent refuses a newer one
  * @param epoch see {@link BackupRef}
- * @param made when, by the clock of the appliance that made it
- * @param schema of the inventory in the payload
- * @param sha256 of the payload, in hexadecimal
- * @param bytes of the payload
- * @param parts the payload cut into parts, in order; a peer asks only for those that it has not got
+ * @param made the creation time, by the clock of the backed-up appliance
+ * @param schema the schema version of the inventory in the payload
+ * @param sha256 the payload's checksum, in hexadecimal
+ * @param bytes the payload's length
+ * @param parts the payload's parts in order, so that a peer can request only those that it is missing
  */
 public record BackupHeader(
         int format,

@@ -68,7 +68,7 @@ public record Cidr(InetAddress address, int prefix) {
                 .toList();
     }
 
-    /** Address and mask, the mask as a prefix length or as {@code 255.255.255.0}. */
+    /** Parses an address and its mask, which is a prefix length or has the form {@code 255.255.255.0}. */
     public static Cidr of(String address, String mask) {
         if (!mask.contains(".")) {
             return parse(address + "/" + mask);

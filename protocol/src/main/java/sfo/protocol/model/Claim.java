@@ -31,7 +31,10 @@ public record Claim(long generation, String appliance, String id) implements Com
         return new Claim(generation, to, BACK + id);
     }
 
-    /** A claim with which an owner whose storage has failed names its standby. The rules for a returned claim apply. */
+    /**
+     * A claim with which an owner whose storage has failed cedes the group to its standby. It follows the same rules as
+     * a claim from {@link #givenBack}.
+     */
     public static Claim ceded(long generation, String to, String id) {
         return givenBack(generation, to, id + CEDED);
     }

@@ -3,7 +3,7 @@ package sfo.protocol.model;
 import java.time.Instant;
 
 /**
- * When the standby runs a drill by itself.
+ * The schedule of the standby's automatic drills.
  *
  * @param schedule a cron expression
  * @param zone the time zone of that expression

@@ -3,7 +3,7 @@ package sfo.protocol.model;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** What mirrors a volume that the agents create. */
+/** The replication engine of a volume that the agents create. */
 public enum Engine {
     BUILTIN,
     DRBD;

@@ -25,7 +25,7 @@ public record Fault(
         DETACHED,
         /** The disk below a mirrored volume has failed some requests, and completes others. */
         MEDIA,
-        /** The storage of any other volume reports errors, which a handover would not escape without loss. */
+        /** The storage of any other kind of volume reports errors. A handover cannot avoid them without data loss. */
         STORAGE,
         /** Clients cannot create files on a volume whose storage works, as when it is full. */
         UNWRITABLE,

@@ -14,7 +14,10 @@ public enum Feature {
     BACKING_CHECKS,
     /** The agent accepts {@link ShareOptions#ADDED_AFTER_FIRST_RELEASE}. */
     RESTRICTING_SHARE_OPTIONS,
-    /** The agent hands on a group that was handed to it, runs forwarded requests and stores the maintenance list. */
+    /**
+     * The agent can move a group that it received in a handover, runs forwarded requests and stores the maintenance
+     * list.
+     */
     PLANNED_MOVES,
     /** The agent enlarges the backing of a replica on request. */
     VOLUME_GROWTH,

@@ -90,7 +90,7 @@ public record GroupDefinition(
         servers = Objects.requireNonNullElse(servers, Optional.empty());
     }
 
-    /** With the fields of version 0.1.0. */
+    /** The constructor of version 0.1.0, kept for compatibility. */
     public GroupDefinition(
             String name,
             long version,
@@ -140,7 +140,7 @@ public record GroupDefinition(
                 Optional.empty());
     }
 
-    /** With the fields of the first release. */
+    /** The constructor of the first release, kept for compatibility. */
     public GroupDefinition(
             String name,
             long version,
@@ -182,7 +182,7 @@ public record GroupDefinition(
                 List.of());
     }
 
-    /** Without witnesses, targets, services, patterns, servers of the kernel and a domain. */
+    /** Creates a definition without witnesses, targets, services, patterns, kernel servers or a domain. */
     public GroupDefinition(
             String name,
             long version,
@@ -210,7 +210,7 @@ public record GroupDefinition(
                 Optional.empty());
     }
 
-    /** The same without a lease. */
+    /** Like the previous constructor, but also without a lease. */
     public GroupDefinition(
             String name,
             long version,
@@ -298,7 +298,7 @@ public record GroupDefinition(
         return agreed().get(0).lease().isPresent();
     }
 
-    /** This definition with a version above any that a claim of a lower generation can have produced. */
+    /** Returns a copy whose version is higher than any version created under an earlier claim generation. */
     public GroupDefinition under(long generation) {
         long least = generation * CHANGES + 1;
         return version >= least ? this : above(least - 1);
@@ -323,7 +323,7 @@ public record GroupDefinition(
         return next(draft -> draft.volumes = changed);
     }
 
-    /** The IDs of the NFS exports that {@code changed} omits are retired. */
+    /** Returns the next version with these shares, and retires the IDs of the removed NFS exports. */
     public GroupDefinition withShares(List<Share> changed) {
         Set<Integer> kept = changed.stream().map(Share::id).collect(Collectors.toSet());
         int retired = shares.stream()
@@ -364,7 +364,7 @@ public record GroupDefinition(
         return next(draft -> draft.domain = changed);
     }
 
-    /** The next version, in which {@code member} is in maintenance or is not. */
+    /** Returns the next version, in which {@code member} has entered or left maintenance. */
     public GroupDefinition withMaintenance(String member, boolean on) {
         List<String> changed = members.stream()
                 .filter(m -> m.equals(member) ? on : maintenance.contains(m))

@@ -3,7 +3,7 @@ package sfo.protocol.model;
 import java.util.List;
 
 /**
- * What a member's health probes have found. A standby probes only its links and its disks.
+ * The results of a member's health probes. A standby probes only its links and its disks.
  *
  * @param served whether clients can use every resource of the group on that member
  * @param advice what the agent is doing about the faults, or what an operator should do

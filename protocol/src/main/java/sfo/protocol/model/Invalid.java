@@ -2,7 +2,7 @@ package sfo.protocol.model;
 
 import java.util.List;
 
-/** A value from outside that breaks a rule. The message names the value and what was expected. */
+/** Thrown when an input value is invalid. The message names the value and what was expected. */
 public final class Invalid extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 
@@ -17,7 +17,7 @@ public final class Invalid extends IllegalArgumentException {
         this.reasons = reasons;
     }
 
-    /** For the name of a new object that is taken. */
+    /** Returns the error for a name that is already in use. */
     public static Invalid exists(String what, Object name, String expected) {
         return new Invalid(
                 what,
@@ -27,7 +27,7 @@ public final class Invalid extends IllegalArgumentException {
                         what + " " + name + " already exists", "change that one, or choose another name")));
     }
 
-    /** For the name of an object that does not exist. */
+    /** Returns the error for a name that does not exist. */
     public static Invalid notFound(String what, Object name, String expected) {
         return new Invalid(
                 what,
@@ -37,7 +37,7 @@ public final class Invalid extends IllegalArgumentException {
                         what + " " + name + " does not exist", "check the name, or create it first")));
     }
 
-    /** The coded reasons of an exception, by which a script can tell it from a typing error. */
+    /** Returns the exception's reason codes, which let a script distinguish the error from a typo. */
     public static List<Reason> reasons(Throwable error) {
         return error instanceof Invalid invalid ? invalid.reasons : List.of();
     }

@@ -26,7 +26,7 @@ public record IscsiTarget(
         List<String> initiators,
         List<String> clients,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> chapUser) {
-    /** Without CHAP. */
+    /** Creates a target without CHAP. */
     public IscsiTarget(String name, String iqn, int id, List<Lun> luns, List<String> initiators, List<String> clients) {
         this(name, iqn, id, luns, initiators, clients, Optional.empty());
     }

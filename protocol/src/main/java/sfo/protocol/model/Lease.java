@@ -13,14 +13,14 @@ public record Lease(int seconds) {
 
     private static final int LONGEST = 120;
 
-    /** @throws Invalid unless 2 to 120 */
+    /** @throws Invalid unless {@code seconds} is between 2 and 120 */
     public Lease {
         if (seconds < SHORTEST || seconds > LONGEST) {
             throw new Invalid("lease", seconds, SHORTEST + " to " + LONGEST + " seconds");
         }
     }
 
-    /** Whether it needs two confirmations a second, each given at once. */
+    /** Whether the lease is so short that voters must confirm it twice a second, without delay. */
     @JsonIgnore
     public boolean isShort() {
         return seconds < SHORTEST_ORDINARY;

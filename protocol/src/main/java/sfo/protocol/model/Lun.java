@@ -35,7 +35,7 @@ public record Lun(int number, String volume, String path, long bytes, String ser
         }
     }
 
-    /** Whether only an agent with {@link Feature#IMPORTED_LUNS} can read it. */
+    /** Whether an agent needs {@link Feature#IMPORTED_LUNS} to read this LUN's definition. */
     public boolean needsImportSupport() {
         return number == 0 || !serial.matches("[0-9A-Za-z]{8,32}");
     }

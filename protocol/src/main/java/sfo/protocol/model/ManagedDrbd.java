@@ -22,12 +22,12 @@ public record ManagedDrbd(String id, int minor, Map<String, String> devices) {
     }
 
     /**
-     * What a member reports before a resource is planned.
+     * A member's report, from which a new resource is planned.
      *
      * @param address its mirror address
      * @param bytes the size of its backing device
-     * @param minors those in use, or configured for another resource
-     * @param ports likewise
+     * @param minors the minor numbers that are in use or configured for another resource
+     * @param ports the ports that are in use or configured for another resource
      * @param fileSystemBytes how much of the device an ext4, XFS or btrfs file system occupies; 0 without one
      */
     public record Survey(
@@ -53,7 +53,7 @@ public record ManagedDrbd(String id, int minor, Map<String, String> devices) {
         return "sfo-" + group + "." + volume;
     }
 
-    /** Returns {@code path} if a resource file can name it. */
+    /** Validates that {@code path} can appear in a DRBD resource file, and returns it. */
     public static String device(String path) {
         if (!path.matches("/dev/[A-Za-z0-9_.:+=@/-]+")) {
             throw new Invalid("backing", path, "a block device under /dev, which DRBD requires");
@@ -72,7 +72,7 @@ public record ManagedDrbd(String id, int minor, Map<String, String> devices) {
         return (volumeBytes + 4095) / 4096 * 4096;
     }
 
-    /** With a further member, by default on the device path of {@code like}. */
+    /** Returns a copy with the new member {@code in}, whose device path defaults to that of {@code like}. */
     public ManagedDrbd adding(String in, String like, Optional<String> device) {
         Map<String, String> next = new HashMap<>(devices);
         device.or(() -> Optional.ofNullable(devices.get(like))).ifPresent(path -> next.put(in, path));
@@ -85,7 +85,7 @@ public record ManagedDrbd(String id, int minor, Map<String, String> devices) {
         return new ManagedDrbd(id, minor, kept);
     }
 
-    /** {@code in} takes the place of {@code out}, by default on the same device path. */
+    /** Returns a copy in which member {@code in} replaces {@code out}, by default with the same device path. */
     public ManagedDrbd replacing(String out, String in, Optional<String> device) {
         Map<String, String> next = new HashMap<>(devices);
         String former = next.remove(out);

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param since when {@code sync} last changed; for SOLO, LOST and INCONSISTENT, since when the copies may differ
  * @param earlier whether {@code since} was recorded before the last boot, so that it cannot be compared with current
  *     times
- * @param bytesBehind how much the peer is known to lack; 0 if nothing or unknown
+ * @param bytesBehind how far the peer is behind; 0 if it is up to date or the amount is unknown
  * @param link the unique name of the current or last replication connection; empty if there was none
  * @param detail text for the operator, such as the export or an error
  * @param resync present during a resync whose progress is known; never stored
@@ -41,7 +41,7 @@ public record MirrorState(
         hold = Objects.requireNonNullElse(hold, Optional.empty());
     }
 
-    /** With the fields of version 0.1.0. */
+    /** The constructor of version 0.1.0, kept for compatibility. */
     public MirrorState(
             String group,
             String volume,
@@ -160,7 +160,7 @@ public record MirrorState(
     /** Whether a primary that loses its replica holds writes until the agent releases them (ADR 0011). */
     public enum Hold {
         OFF,
-        /** A primary's link is synchronous and holds writes. Any other side will hold them when it becomes primary. */
+        /** On a primary, the link is synchronous and holds writes. A replica will hold writes once it is promoted. */
         ON,
         /** A primary has no synchronous link with the wanted setting. */
         STALE,

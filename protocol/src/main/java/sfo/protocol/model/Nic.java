@@ -1,6 +1,6 @@
 package sfo.protocol.model;
 
-/** Where a member puts a failover interface. */
+/** The network device that carries a failover interface on one member. */
 public record Nic(String device, Use use) {
     public enum Use {
         /** A macvlan on top of the device, which the host keeps using. */

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * What an appliance knows about copies of a volume other than its own current one.
+ * The known state of a volume's other copies: the peer's replica, and older or split-brain copies.
  *
  * @param peerComplete whether the replica has every write that this primary, or former primary, has acknowledged
  * @param older whether a replica that is being overwritten can still return to its state before the resync

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.Comparator;
 
 /**
- * What a voter has stored about a group's replicas (ADR 0011). Only the owner of a claim issues records under it.
+ * A voter's record of which replica is up to date (ADR 0011). Only the owner of a claim issues records under it.
  *
  * @param sequence orders the records of one claim
  * @param current the standby that has every acknowledged write; empty if every replica is outdated
@@ -13,7 +13,10 @@ import java.util.Comparator;
 public record ReplicaRecord(Claim claim, long sequence, String current, boolean enforced) {
     public static final ReplicaRecord NONE = new ReplicaRecord(Claim.NONE, 0, "", false);
 
-    /** An owner that lost its journal may use a sequence number twice. The outdated record then wins. */
+    /**
+     * An owner that lost its journal may reuse a sequence number. In a tie, the record that marks the replicas as
+     * outdated wins.
+     */
     private static final Comparator<ReplicaRecord> ORDER = Comparator.comparing(ReplicaRecord::claim)
             .thenComparingLong(ReplicaRecord::sequence)
             .thenComparing(ReplicaRecord::isOutdated);

@@ -36,7 +36,7 @@ public final class ResourceNames {
         return shares.stream().filter(share -> !names.contains(of(share))).toList();
     }
 
-    /** A target that has no LUN left is omitted too. */
+    /** Returns the targets without the named resources. A target that has no LUN left is omitted too. */
     public static List<IscsiTarget> targetsWithout(List<IscsiTarget> targets, Collection<String> names) {
         return targets.stream()
                 .filter(target -> !names.contains(of(target)))

@@ -32,12 +32,12 @@ public record ResyncProgress(String phase, long doneBytes, long totalBytes, long
         return Math.max(0, totalBytes - doneBytes);
     }
 
-    /** From 0 to 1. */
+    /** The completed fraction of this phase, from 0 to 1. */
     public double fraction() {
         return totalBytes <= 0 ? 0 : Math.max(0, Math.min(1, (double) doneBytes / totalBytes));
     }
 
-    /** Until the end of this phase at the current rate, rounded up to seconds; empty without a rate. */
+    /** The time left in this phase at the current rate, rounded up to seconds; empty if the rate is unknown. */
     public Optional<Duration> timeLeft() {
         return bytesPerSecond <= 0
                 ? Optional.empty()

@@ -1,4 +1,4 @@
 package sfo.protocol.model;
 
-/** Where a secondary takes writes: host and TCP port of its export, and the export's name, which carries the claim. */
+/** The export on which a secondary receives writes: its host, TCP port and name. The name contains the claim. */
 public record Target(String volume, String host, int port, String export) {}

@@ -30,7 +30,9 @@ public record UnixAccounts(List<User> users, List<Group> groups) {
         return group(group).filter(found -> found.members().contains(user)).isPresent();
     }
 
-    /** Why {@code wanted} cannot exist beside these accounts: names with other IDs, and IDs with other names. */
+    /**
+     * Describes how {@code wanted} conflicts with these accounts: a name with another ID, or an ID with another name.
+     */
     public List<String> conflicts(GroupUser wanted) {
         List<String> found = new ArrayList<>();
         user(wanted.name())

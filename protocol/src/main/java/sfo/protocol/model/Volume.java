@@ -68,16 +68,16 @@ public record Volume(
     }
 
     public enum Mode {
-        /** a write is acknowledged when both sides have it; a flush when both have it on disk */
+        /** A write is acknowledged when both replicas have it, and a flush when both have it on disk. */
         SYNCHRONOUS,
-        /** a write is acknowledged by the primary alone: a power cut of the primary loses the last writes */
+        /** The primary alone acknowledges a write, so its last writes are lost if it loses power. */
         ASYNCHRONOUS
     }
 
     public enum LinkLoss {
-        /** the primary goes on alone and records since when */
+        /** The primary continues standalone, and records when the link was lost. */
         SOLO,
-        /** writes wait until the link is back */
+        /** Writes wait until the link is restored. */
         BLOCK
     }
 

@@ -152,7 +152,7 @@ public sealed interface GroupMessage extends PeerMessage {
                     Optional.empty());
         }
 
-        /** With the fields of the first release. */
+        /** The constructor of the first release, kept for compatibility. */
         public Beat(
                 String from,
                 String group,
@@ -185,7 +185,7 @@ public sealed interface GroupMessage extends PeerMessage {
                     "");
         }
 
-        /** Without a lease. */
+        /** Creates a heartbeat for a group without a lease. */
         public Beat(
                 String from,
                 String group,
@@ -237,7 +237,7 @@ public sealed interface GroupMessage extends PeerMessage {
             String from,
             String group,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) long offer) implements GroupMessage {
-        /** For a group that its active appliance has destroyed. */
+        /** Creates the message for a group that its active appliance has destroyed. */
         public Destroyed(String from, String group) {
             this(from, group, 0);
         }
@@ -259,11 +259,13 @@ public sealed interface GroupMessage extends PeerMessage {
             @JsonInclude(JsonInclude.Include.NON_EMPTY) String heard,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Basis> basis)
             implements GroupMessage {
-        /** Why the sender takes its replica for current. A voter checks that against its {@link ReplicaRecord}. */
+        /**
+         * The sender's evidence that its replica is up to date. A voter checks it against its {@link ReplicaRecord}.
+         */
         public enum Basis {
             /** The active appliance stopped when replication did. */
             TIMING,
-            /** The sender's record names it. */
+            /** The sender's {@link ReplicaRecord} names the sender as up to date. */
             RECORD,
             /** The sender handed the group to an appliance that holds writes when it loses its replica. */
             HANDOVER
@@ -274,12 +276,12 @@ public sealed interface GroupMessage extends PeerMessage {
             basis = Objects.requireNonNullElse(basis, Optional.empty());
         }
 
-        /** With the fields of version 0.1.0. */
+        /** The constructor of version 0.1.0, kept for compatibility. */
         public Propose(String from, String group, Claim claim, long definitionVersion, String heard) {
             this(from, group, claim, definitionVersion, heard, Optional.empty());
         }
 
-        /** From an older agent. */
+        /** Creates a proposal as an older agent sends it. */
         public Propose(String from, String group, Claim claim) {
             this(from, group, claim, 0, "");
         }
@@ -305,17 +307,20 @@ public sealed interface GroupMessage extends PeerMessage {
             refusal = Objects.requireNonNullElse(refusal, "");
         }
 
-        /** With the fields of version 0.2.0. */
+        /** The constructor of version 0.2.0, kept for compatibility. */
         public Acknowledge(String from, String group, Claim proposed, Claim highest, Optional<ReplicaRecord> replicas) {
             this(from, group, proposed, highest, replicas, "");
         }
 
-        /** Whether this is a vote for the claim. A voter that refuses another proposal may merely have heard of it. */
+        /**
+         * Whether this is a vote for the claim. A refusal of another proposal is not, even if it names the claim as the
+         * highest.
+         */
         public boolean grants(Claim claim) {
             return proposed.equals(claim) && highest.equals(claim);
         }
 
-        /** With the fields of version 0.1.0. */
+        /** The constructor of version 0.1.0, kept for compatibility. */
         public Acknowledge(String from, String group, Claim proposed, Claim highest) {
             this(from, group, proposed, highest, Optional.empty());
         }
@@ -331,7 +336,8 @@ public sealed interface GroupMessage extends PeerMessage {
     record AskPermit(String from, String group, Claim claim, String nonce) implements GroupMessage {}
 
     /**
-     * The receiver may serve the group, if it opens within {@code validMillis} of asking, by its own monotonic clock. The sender serves nothing of it any more and takes the mirrors' writes at {@code targets}.
+     * Permits the receiver to serve the group. It must open the interfaces within {@code validMillis} of its request,
+     * by its own monotonic clock. The sender has stopped serving, and receives mirrored writes at {@code targets}.
      *
      * @param movedBy who asked for the move, for the receiver's history; empty for an undo
      */
@@ -345,7 +351,7 @@ public sealed interface GroupMessage extends PeerMessage {
             long validMillis,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Requests.Operator> movedBy)
             implements GroupMessage {
-        /** For an undo. */
+        /** Creates the permit for an undo. */
         public Permit(
                 String from,
                 String group,

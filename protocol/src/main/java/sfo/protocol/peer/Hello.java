@@ -49,7 +49,7 @@ public record Hello(
             Objects.requireNonNull(formedAt, "formedAt");
         }
 
-        /** The older one first. */
+        /** Orders clusters from oldest to newest. */
         @Override
         public int compareTo(Cluster other) {
             return OLDEST_FIRST.compare(this, other);

@@ -3,7 +3,7 @@ package sfo.protocol.peer;
 import java.util.Objects;
 import java.util.Optional;
 
-/** How to reach an appliance. It posts this as JSON to each peer's hello port. Fields are append-only. */
+/** An appliance's addresses, which it posts as JSON to each peer's hello port. Fields are append-only. */
 public record Introduction(
         String appliance, String host, int port, int helloPort, String mirrorAddress, boolean witness) {
     public static final String PATH = "/introduction";

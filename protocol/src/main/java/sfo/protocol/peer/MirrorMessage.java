@@ -41,7 +41,7 @@ public sealed interface MirrorMessage extends PeerMessage {
      */
     record WentSolo(String from, String group, Volume volume, Claim claim, String link) implements MirrorMessage {}
 
-    /** Asks for (or answers with) the creation of a replica's backing. */
+    /** Asks the receiver to create a replica's backing. */
     record CreateReplica(
             String from,
             String group,
@@ -72,9 +72,9 @@ public sealed interface MirrorMessage extends PeerMessage {
             CHECK_GROWTH,
             /** Enlarge the backing to the volume's size. */
             GROW,
-            /** Report what a new DRBD resource on the backing device has to consider. */
+            /** Report the facts that are needed to plan a DRBD resource on the backing device. */
             SURVEY_DRBD,
-            /** Verify that the built-in mirror's device can become that of this DRBD resource. */
+            /** Verify that the built-in mirror's device can be converted to this DRBD resource. */
             CHECK_CONVERSION
         }
     }

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The settings that commands make for all appliances. Each agent stores them, and posts them to the hello ports of its
- * peers. They contain secrets. Fields are append-only.
+ * The settings that all appliances share, and that operators change by command. Each agent stores them, and posts them
+ * to the hello ports of its peers. They contain secrets. Fields are append-only.
  */
 public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardStamp, Dashboard dashboard) {
     public static final String PATH = "/settings";
@@ -19,7 +19,7 @@ public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardSt
         Stream.of(alertsStamp, alerts, dashboardStamp, dashboard).forEach(Objects::requireNonNull);
     }
 
-    /** Orders changes. The time and the name decide only between changes that did not know of each other. */
+    /** Orders changes by version. The time and the appliance name break ties between concurrent changes. */
     public record Stamp(long version, Instant at, String appliance) {
         static final Stamp NEVER = new Stamp(0, Instant.EPOCH, "");
         private static final Comparator<Stamp> ORDER = Comparator.comparingLong(Stamp::version)
@@ -54,13 +54,13 @@ public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardSt
     /**
      * The response.
      *
-     * @param settings those of the peer, after it has merged the caller's
-     * @param url of its remote dashboard; empty if there is none
-     * @param problem why they are not in effect there; empty if they are
+     * @param settings the peer's settings, merged with the caller's
+     * @param url the URL of the peer's remote dashboard; empty if there is none
+     * @param problem why the settings are not in effect on the peer; empty if they are
      */
     public record Reply(SharedSettings settings, String url, String problem) {}
 
-    /** Has the later version of each part. */
+    /** Merges the settings, keeping the newer version of each part. */
     public SharedSettings merge(SharedSettings other) {
         SharedSettings ofAlerts = other.alertsStamp.isAfter(alertsStamp) ? other : this;
         SharedSettings ofDashboard = other.dashboardStamp.isAfter(dashboardStamp) ? other : this;
@@ -68,7 +68,7 @@ public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardSt
                 ofAlerts.alertsStamp, ofAlerts.alerts, ofDashboard.dashboardStamp, ofDashboard.dashboard);
     }
 
-    /** Only a part that differs gets a new version. */
+    /** Returns a copy with the new settings. Only a part that has changed gets a new version. */
     public SharedSettings with(Alerts newAlerts, Dashboard newDashboard, Instant now, String appliance) {
         return new SharedSettings(
                 newAlerts.equals(alerts) ? alertsStamp : new Stamp(alertsStamp.version + 1, now, appliance),

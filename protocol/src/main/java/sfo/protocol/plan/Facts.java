@@ -31,7 +31,7 @@ public record Facts(@JsonValue Map<String, String> values) {
         return new Facts(map);
     }
 
-    /** Asks the revert of a file system to end what holds it, and to report each holder as the call's progress. */
+    /** Returns a copy that makes the unmount end whatever keeps the file system busy, and report each as progress. */
     public Facts withForcedUnmount() {
         return with("unmount", "forced");
     }

@@ -10,8 +10,8 @@ import java.util.Optional;
 import sfo.protocol.json.Json;
 
 /**
- * The steps that make {@code appliance} serve {@code group}; made once and stored, never planned again. Its undo is the
- * inverses of its steps, last first.
+ * The steps that make {@code appliance} serve {@code group}. A plan is computed once and stored. An undo reverts its
+ * steps in reverse order.
  *
  * @param from the appliance that it takes over from; equal to {@code appliance} for a start or resume
  */

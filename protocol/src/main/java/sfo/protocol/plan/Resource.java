@@ -90,7 +90,9 @@ public sealed interface Resource {
             this(group, volume, appliance, claim, guarded, false);
         }
 
-        /** A replica that is being resynced may then return to its older state. */
+        /**
+         * Returns a copy with the flag set. If loss is accepted, a replica in a resync may revert to its earlier state.
+         */
         public PrimaryVolume withLossAccepted(boolean accepted) {
             return new PrimaryVolume(group, volume, appliance, claim, guarded, accepted);
         }
@@ -124,8 +126,8 @@ public sealed interface Resource {
     }
 
     /**
-     * A primary volume's mirror to {@code target} is replicating, with nothing to copy because both sides are equal (a
-     * hand-over). Its revert ends the mirror.
+     * The primary volume replicates to {@code target} without a resync, because a handover left both replicas equal.
+     * Reverting stops the mirror.
      */
     record MirroredVolume(String group, Volume volume, Claim claim, Target target) implements Resource {
         @Override
@@ -453,7 +455,7 @@ public sealed interface Resource {
             String appliance,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Fallback> fallback)
             implements Resource {
-        /** What proves the link if the gateway answers neither the failover interface nor its NIC. */
+        /** How the link is verified if the gateway answers neither the failover interface nor its NIC. */
         public enum Fallback {
             NEIGHBOUR,
             CARRIER
@@ -463,7 +465,7 @@ public sealed interface Resource {
             fallback = Objects.requireNonNullElse(fallback, Optional.empty());
         }
 
-        /** The gateway must answer. */
+        /** Creates the resource without a fallback, so the gateway must answer. */
         public RaisedInterface(String group, FailoverInterface definition, String appliance) {
             this(group, definition, appliance, Optional.empty());
         }
