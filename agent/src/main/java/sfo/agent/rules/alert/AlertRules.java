@@ -38,7 +38,10 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
 
     private static final int REASONS_SHOWN = 5;
 
-    /** A group's heartbeats tell within seconds. The cluster's slower view covers appliances that share no group. */
+    /**
+     * The appliances that are down. Group heartbeats show this within seconds; the slower cluster membership covers
+     * appliances that share no group with this one.
+     */
     public static List<String> down(List<Views.MemberView> members, List<GroupViews.Known> groups) {
         return members.stream()
                 .filter(member -> !member.self() && isDown(member, groups))
@@ -95,7 +98,10 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
         return alerts;
     }
 
-    /** A standby raises these too, because the appliance with the fault may be unable to send anything. */
+    /**
+     * The alerts for health faults. A standby raises them too, because the appliance with the fault may be unable to
+     * send anything.
+     */
     private static List<Alert> faults(Observation seen, Views.GroupView group) {
         String name = group.definition().name();
         List<Alert> alerts = new ArrayList<>();
@@ -117,7 +123,9 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
         return alerts;
     }
 
-    /** Of the commands that the active appliance advises, a standby can run only a move. */
+    /**
+     * The command to suggest. A standby repeats the active appliance's advice only if it is a move, which it can run.
+     */
     private static String remedy(Observation seen, Views.GroupView group) {
         return group.health()
                 .map(Health::command)
@@ -181,7 +189,10 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 + explained(obstacles(check));
     }
 
-    /** Never with {@code --accept-loss}: that is the administrator's decision, and the check explains it. */
+    /**
+     * The command to suggest. It never includes {@code --accept-loss}, which the administrator must decide on after
+     * reading the check.
+     */
     private static String command(Observation seen, Views.GroupView group) {
         String name = group.definition().name();
         Views.CheckView check = seen.readiness().get(name);

@@ -70,8 +70,7 @@ public record AlertTracker(Map<String, Entry> entries) {
     private static Entry present(Entry was, Alert alert, long now, Instant wall, List<Notice> notices) {
         long since = was.holds() ? was.changed() : now;
         boolean raises = was.raised().isEmpty() && now - since >= alert.kind().delaySeconds * 1000L;
-        // A worse condition, such as the active appliance failing after its standby, must not hide behind the old
-        // notice.
+        // Notify again if the condition has worsened, as when the active appliance fails after its standby.
         boolean worse = was.raised().isPresent()
                 && alert.severity().compareTo(was.alert().severity()) < 0;
         Optional<Instant> raised = raises ? Optional.of(wall) : was.raised();

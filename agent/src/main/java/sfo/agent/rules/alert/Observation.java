@@ -6,12 +6,12 @@ import java.util.Map;
 import sfo.protocol.control.Views;
 
 /**
- * What this appliance knows at one moment, for alerts, metrics and the dashboard.
+ * A snapshot of this appliance's state, for alerts, metrics and the dashboard.
  *
  * @param down the appliances that send no heartbeats
  * @param readiness by group; a group is missing if this appliance is its witness or an operation is in progress
- * @param usage of the volumes that are mounted here and respond
- * @param operations the last two of each group
+ * @param usage the space usage of the responding volumes that are mounted here
+ * @param operations the last two operations of each group
  */
 public record Observation(
         Instant at,

@@ -80,7 +80,7 @@ public final class DefinitionRules {
         }
     }
 
-    /** What keeps one appliance from being a member. */
+    /** The reasons why the surveyed appliance cannot be a member. */
     public static List<String> flaws(GroupDefinition group, Views.SurveyView survey) {
         List<String> flaws = new ArrayList<>();
         if (survey.witness()) {
@@ -271,7 +271,7 @@ public final class DefinitionRules {
         return ProtectionRules.checked(d, joined.towards(d.terms().of(home, List.copyOf(members))));
     }
 
-    /** The same members. The one that is rebuilt keeps its NICs and backings unless others are given. */
+    /** Rebuilds a member under its own name. It keeps its NICs and backings unless new ones are given. */
     public static GroupDefinition withRebuilt(GroupDefinition d, Requests.MembersChange c) {
         String member = c.in().orElseThrow();
         if (!d.members().contains(member)) {

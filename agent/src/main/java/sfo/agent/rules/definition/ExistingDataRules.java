@@ -14,7 +14,7 @@ public final class ExistingDataRules {
 
     private ExistingDataRules() {}
 
-    /** @param surveys with storage, of the appliances that answered */
+    /** @param surveys the surveys of the appliances that answered, including their storage */
     public static Optional<Reason> against(
             String peer, String group, String volume, ExistingData data, List<SurveyView> surveys) {
         Optional<SurveyView> survey =
@@ -38,7 +38,7 @@ public final class ExistingDataRules {
                             + " is an older release, which cannot import a pool that was created on a block device",
                     "upgrade the agent on " + peer);
         }
-        // The peer would take such a replica for this volume's, and a failover could promote its unrelated data.
+        // The peer would mistake a leftover replica for this volume's, and a failover could promote its unrelated data.
         boolean leftOver = mirrors.get().found().stream()
                 .anyMatch(found -> found.name().equals(StorageView.MIRROR + group + "/" + volume)
                         && !found.state().endsWith(", new"));

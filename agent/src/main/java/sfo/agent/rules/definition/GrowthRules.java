@@ -124,7 +124,7 @@ public final class GrowthRules {
         return reasons;
     }
 
-    /** Every member must be known to handle a size that changes, because any of them may have to take over. */
+    /** Checks that every member supports growth, because any of them may have to take over. */
     public static List<Reason> members(GroupDefinition group, List<Views.SurveyView> surveys) {
         List<Reason> reasons = new ArrayList<>();
         for (String member : group.members()) {
@@ -142,7 +142,7 @@ public final class GrowthRules {
         return reasons;
     }
 
-    /** What the operator must know beforehand. */
+    /** Describes the impact of growing the volume, for the operator to read first. */
     public static String impact(Volume volume) {
         String pause = volume.kind() instanceof VolumeKind.BuiltIn
                 ? "Reads and writes pause briefly while the mirror restarts; clients stay connected."

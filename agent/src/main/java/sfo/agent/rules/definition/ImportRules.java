@@ -40,7 +40,7 @@ public final class ImportRules {
             return path.substring(old.length()).replaceFirst("^/", "");
         }
 
-        /** Where that path is now, relative to the volume's root. */
+        /** Maps a path of the former server to a path relative to the volume's root. */
         String place(String path) {
             return Stream.of(folder, below(path))
                     .filter(part -> !part.isEmpty())

@@ -88,7 +88,7 @@ public final class InterfaceRules {
      * The reasons to refuse the change.
      *
      * @param active the appliance that serves the group; if there is none, members need not respond
-     * @param surveys of the members that responded, with their findings for {@code after}
+     * @param surveys the surveys of the members that responded, with their findings for {@code after}
      */
     public static List<Reason> against(
             GroupDefinition before,

@@ -17,7 +17,7 @@ import sfo.protocol.model.VolumeKind;
 
 /** Chooses the size, port and minor of a new DRBD resource. */
 public final class ManagedDrbdRules {
-    /** Resources that are configured by hand usually count from 0. */
+    /** The lowest minor number to use. Manually configured resources usually count from 0. */
     private static final int FIRST_MINOR = 100;
 
     private ManagedDrbdRules() {}
@@ -25,7 +25,7 @@ public final class ManagedDrbdRules {
     /**
      * @param draft the volume with its devices as backings, and the first port that no known volume has
      * @param bytes the requested size; 0 for the capacity of the smaller device
-     * @param surveys of every member
+     * @param surveys the surveys of every member
      */
     public static Volume plan(
             String group,

@@ -23,7 +23,7 @@ public final class MixedShares {
                 .toList();
     }
 
-    /** Begins with the volume's name, and ends with a slash. */
+    /** The share's directory, as a path that begins with the volume's name and ends with a slash. */
     private static String directory(Share share) {
         StringBuilder path = new StringBuilder(share.volume()).append('/');
         for (String name : share.directory().split("/")) {

@@ -65,7 +65,10 @@ public final class ProtectionRules {
         return Optional.empty();
     }
 
-    /** With the first mirrored volume of a larger group, the active appliance chooses a standby, because it finds none. */
+    /**
+     * Sets the volumes. When a group of three or more gets its first mirrored volume, only the home is listed as a
+     * replica holder, so the active appliance then chooses a standby.
+     */
     static GroupDefinition withVolumes(GroupDefinition d, List<Volume> volumes) {
         GroupDefinition changed = d.withVolumes(volumes);
         if (changed.mirroredVolumes().isEmpty()) {

@@ -16,7 +16,7 @@ import sfo.protocol.model.Lun;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
 
-/** What restoring a config backup does to a group that exists. */
+/** Applies a config backup to an existing group. */
 public final class RestoreRules {
     private RestoreRules() {}
 

@@ -7,13 +7,13 @@ import sfo.protocol.model.Invalid;
 
 /** Keeps a group small enough to fail over in seconds and to be sent to its members in one message. */
 public final class ShareLimits {
-    /** SMB shares and NFS exports together. */
+    /** The maximum number of SMB shares and NFS exports combined. */
     public static final int MAX_SHARES = 4_000;
 
-    /** Of the compressed definition. A message between agents has at most 256 KiB. */
+    /** The maximum size of the compressed definition. A message between agents has at most 256 KiB. */
     static final int MAX_BYTES = 200 << 10;
 
-    /** The upper half of the 16-bit export IDs is for the second mount path of an export. */
+    /** The highest share ID. The upper half of the 16-bit export IDs is for the second mount path of an export. */
     private static final int MAX_ID = 32_767;
 
     private ShareLimits() {}

@@ -20,7 +20,7 @@ import sfo.protocol.model.Names;
  *
  * @param known all groups that this appliance knows
  * @param sizes by volume and path, the size of a regular file
- * @param serials for LUNs that have none
+ * @param serials supplies serial numbers for LUNs that have none
  */
 public record TargetImportRules(
         List<GroupDefinition> known,
@@ -114,7 +114,7 @@ public record TargetImportRules(
         return new Lun(old.number(), root.volume(), path, bytes, old.serial().orElseGet(serials));
     }
 
-    /** The end of the IQN, with a number if the group already uses that. */
+    /** Derives a target name from the end of the IQN, and appends a number if that name is taken. */
     private static String name(String iqn, GroupDefinition group) {
         String end = iqn.substring(iqn.lastIndexOf(':') + 1).replace('.', '-');
         String stem = end.substring(Math.max(0, end.length() - LONGEST_NAME)).replaceAll("^-+|-+$", "");

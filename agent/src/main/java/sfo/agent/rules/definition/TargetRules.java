@@ -18,7 +18,10 @@ import sfo.protocol.model.Lun;
 
 /** Validates and changes a group's iSCSI targets. An invalid change throws {@link Invalid}. */
 public final class TargetRules {
-    /** The first release numbered each group's targets from 1, and a member of that release adds 1 to the highest ID. */
+    /**
+     * The lowest ID for new targets, which avoids collisions with the first release. That release numbered each group's
+     * targets from 1, and a member of that release adds 1 to the highest ID.
+     */
     private static final int FIRST_ID = 1_000;
 
     private static final int IDS = 31_000;

@@ -53,7 +53,7 @@ public final class UnitRules {
         return Stream.concat(kept, started.stream()).distinct().toList();
     }
 
-    /** Empty if the appliance that reports {@code group} cannot tell. */
+    /** Whether the unit is running; empty if the appliance that reports {@code group} cannot tell. */
     public static Optional<Boolean> isRunning(Views.GroupView group, String unit) {
         boolean known = group.servedHere() && !ReasonCode.CHECK_INCOMPLETE.isIn(group.reasons());
         return Optional.of(group.reasons().stream()

@@ -18,7 +18,10 @@ import sfo.protocol.model.UnixAccounts;
 
 /** Adds, changes and removes a group's users, and chooses their IDs. An invalid change throws {@link Invalid}. */
 public final class UserRules {
-    /** Above the range from which useradd chooses, and below the subordinate IDs of containers. */
+    /**
+     * The first ID for new users. It is above the range from which useradd chooses, and below the subordinate IDs of
+     * containers.
+     */
     static final long FIRST_ID = 70_000;
 
     private static final long LAST_ID = 99_999;
@@ -108,7 +111,9 @@ public final class UserRules {
                 .or(() -> here.group(name).map(UnixAccounts.Group::gid));
     }
 
-    /** Above every user and group ID in the range, so that nobody inherits the files of a removed user. */
+    /**
+     * Returns an ID above every user and group ID in the range, so that nobody inherits the files of a removed user.
+     */
     private static long unusedId(UnixAccounts here, List<GroupUser> known) {
         long highest = Stream.of(
                         here.users().stream().map(UnixAccounts.User::uid),

@@ -131,7 +131,7 @@ public final class DrillRules {
                 || step.phase() == Phase.VERIFY;
     }
 
-    /** What a failover of the group needs that no drill can test. */
+    /** Lists the requirements of a failover that a drill cannot test. */
     public static List<String> untested(GroupDefinition group) {
         List<String> untested = new ArrayList<>(List.of(
                 "the failover interfaces, the network, fencing and the votes; to inspect these, run: sfo check "

@@ -22,11 +22,11 @@ public final class GroupRules {
 
     /** An appliance's role in a group. */
     public enum Standing {
-        /** It serves the group since this boot, and knows no higher claim. */
+        /** The appliance has started the group in this boot, and knows no higher claim. */
         HOLDS,
-        /** It owns the highest known claim, but serves nothing until the voters confirm it (I7). */
+        /** The appliance owns the highest known claim, but serves nothing until the voters confirm it (I7). */
         UNCONFIRMED,
-        /** It still serves although another appliance owns the claim, and must release the group at once (I1). */
+        /** The appliance still serves although another owns the claim, and must release the group at once (I1). */
         SUPERSEDED,
         STANDS_BY
     }
@@ -80,7 +80,7 @@ public final class GroupRules {
     }
 
     /**
-     * What follows from a peer's heartbeat.
+     * Draws the conclusions from a peer's heartbeat.
      *
      * @param permit the claim of a permit that this appliance granted and whose outcome is open, or NONE
      * @param agreed how many voters, including this one, confirm the highest claim in a fresh heartbeat
@@ -107,7 +107,7 @@ public final class GroupRules {
         if (permitted
                 && beat.claim().compareTo(permit) > 0
                 && beat.claim().appliance().equals(self)
-                // Otherwise it may have opened and still be releasing.
+                // A receiver that is not standing by may have opened, and may still be releasing the group.
                 && beat.standingBy()) {
             all.add(new Conclusion.PermitUnused());
         }
@@ -136,7 +136,10 @@ public final class GroupRules {
         return all;
     }
 
-    /** An agent that has just started has not read its volumes yet. A witness has none. */
+    /**
+     * Whether the heartbeat reports every volume. An agent that has just started has not read them yet, and a witness
+     * has none.
+     */
     private static boolean toldOfEveryVolume(GroupState state, Beat beat) {
         return state.definition().stream()
                 .flatMap(d -> d.volumes().stream())

@@ -258,7 +258,7 @@ public record GroupState(
         }
     }
 
-    /** Why this appliance starts no more automatic failovers; empty if it does. */
+    /** Why this appliance has suspended automatic failover; empty if it has not. */
     public String autoStopped() {
         Optional<Instant> since =
                 definition.flatMap(GroupDefinition::autoFailover).map(AutoFailover::since);

@@ -28,7 +28,7 @@ public final class GroupViews {
     private GroupViews() {}
 
     /**
-     * What a member knows.
+     * A member's current knowledge of its group.
      *
      * @param heard members that are heard
      * @param broken what is wrong with what is served
@@ -144,7 +144,7 @@ public final class GroupViews {
                 state == GroupState.FAILED_OVER && handedOver);
     }
 
-    /** What the members' health probes have found. */
+    /** The faults that the members' health probes have found. */
     public static List<Reason> faults(Known k, String self) {
         String owner = k.state().claim().appliance();
         return new TreeMap<>(k.health())

@@ -24,10 +24,10 @@ public final class LeaseRules {
     private LeaseRules() {}
 
     /**
-     * When the active appliance sent the last heartbeat that a majority has acknowledged under its claim, by the monotonic
-     * clock. While the voters change, that takes a majority of both the old and the new voters.
+     * When the active appliance sent the last heartbeat that a majority has acknowledged under its claim, by the
+     * monotonic clock. While the voters change, that takes a majority of both the old and the new voters.
      *
-     * @param incarnation that of the active appliance's agent; marks of an earlier run prove nothing
+     * @param incarnation identifies this run of the active appliance's agent; marks of an earlier run prove nothing
      * @param beats the other voters' last heartbeats
      */
     public static OptionalLong confirmed(

@@ -19,9 +19,9 @@ public final class RedundancyRules {
     private RedundancyRules() {}
 
     /**
-     * Empty while it is too early to tell.
+     * Describes how long redundancy is reduced; empty until that can be estimated.
      *
-     * @param elapsed since the change began
+     * @param elapsed the time since the change began
      */
     public static Optional<String> report(GroupViews.Known known, String self, String standby, Duration elapsed) {
         GroupDefinition group = known.state().definition().orElseThrow();

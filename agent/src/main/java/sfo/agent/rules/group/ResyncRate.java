@@ -10,7 +10,9 @@ public final class ResyncRate {
     public static final ResyncRate NONE = new ResyncRate("", List.of());
 
     private static final long WINDOW = Duration.ofSeconds(10).toNanos();
-    /** Progress comes in bursts, so a shorter interval would give a meaningless rate. */
+    /**
+     * The shortest sampling interval. Progress comes in bursts, so a shorter interval would give a meaningless rate.
+     */
     private static final long SHORTEST = Duration.ofMillis(500).toNanos();
 
     private record Sample(long nanos, long bytes) {}
@@ -26,7 +28,7 @@ public final class ResyncRate {
     /**
      * Adds a sample. A new phase, or a resync that started over, discards the earlier ones.
      *
-     * @param nanos of a monotonic clock
+     * @param nanos the sample's time on a monotonic clock
      */
     public ResyncRate after(ResyncProgress progress, long nanos) {
         boolean continues =
@@ -39,7 +41,7 @@ public final class ResyncRate {
         return new ResyncRate(progress.phase(), List.copyOf(next));
     }
 
-    /** 0 until the samples span enough time. */
+    /** The average rate; 0 until the samples span enough time. */
     public long bytesPerSecond() {
         if (samples.isEmpty()) {
             return 0;

@@ -79,7 +79,7 @@ public final class SurveyRules {
         return List.copyOf(reasons);
     }
 
-    /** What would keep the surveyed appliance from receiving the group in an undo or a move. */
+    /** The problems that would prevent the surveyed appliance from receiving the group in an undo or a move. */
     public static List<Reason> forUndo(GroupDefinition group, SurveyView home) {
         List<Reason> taken = ReadinessRules.addressesTaken(group, home.nics()).stream()
                 .map(reason -> reason.withRemedy("on " + home.appliance() + ", " + reason.mend()))

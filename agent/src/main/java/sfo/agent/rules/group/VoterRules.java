@@ -18,7 +18,7 @@ import sfo.protocol.peer.GroupMessage.Beat;
 public final class VoterRules {
     private VoterRules() {}
 
-    /** For the status: why the voters that respond could not elect a successor to the active appliance. */
+    /** The status finding that the voters that respond could not elect a successor to the active appliance. */
     public static Optional<Reason> againstFailover(GroupViews.Known known, String self) {
         GroupDefinition group = known.state().definition().orElseThrow();
         String active = known.state().claim().appliance();
@@ -29,7 +29,10 @@ public final class VoterRules {
                 : Optional.of(noMajority("a failover", group, remaining, active));
     }
 
-    /** Without a majority, the receiver's lease would expire, and the giver could not serve again after a failure. */
+    /**
+     * Refuses a handover without a majority. The receiver's lease would expire, and the giver could not serve again
+     * after a failure.
+     */
     public static Optional<Reason> againstHandover(GroupState journal, String self, Collection<Beat> heartbeats) {
         GroupDefinition group = journal.definition().orElseThrow();
         Set<String> voting = voting(journal, self, heartbeats);
@@ -38,7 +41,7 @@ public final class VoterRules {
                 : Optional.empty();
     }
 
-    /** This appliance and those that it hears, unless they abstain. */
+    /** This appliance and its responding peers, excluding those that abstain. */
     public static Set<String> voting(GroupState journal, String self, Collection<Beat> heartbeats) {
         return Stream.concat(
                         Stream.of(self).filter(any -> !journal.abstains()),

@@ -50,7 +50,7 @@ final class Heartbeats {
     static void receive(Machines m, Beat beat) {
         DecisionContext context = m.context;
         if (m.liveness.isOvertaken(beat)) {
-            return; // Its mirror states could hide that the primary has become standalone (I4).
+            return; // An outdated heartbeat could hide that the primary has become standalone (I4).
         }
         String from = beat.from();
         Optional<Beat> previous = m.liveness.heartbeat(from);
@@ -104,7 +104,7 @@ final class Heartbeats {
     }
 
     /**
-     * Whether the sender takes this appliance for the owner of the group that was destroyed, under its last claim or an
+     * Whether the sender still considers this appliance the owner of the destroyed group, under its last claim or an
      * earlier one. A claim of another appliance could belong to a new group with the same name.
      */
     private static boolean missedDestruction(DecisionContext context, Beat beat) {
@@ -120,7 +120,8 @@ final class Heartbeats {
         for (Conclusion conclusion : GroupRules.onBeat(
                 context.journal(), context.self(), context.me().boot(), m.giver.permit(), beat, confirmations)) {
             if (conclusion instanceof Conclusion.Confirmed) {
-                m.vote.onHeartbeat(beat); // A resume depends on the record, which depends on the claim.
+                // Store the replica record after the claim that it depends on, and before the resume that needs it.
+                m.vote.onHeartbeat(beat);
             }
             CONCLUSIONS.accept(new Sender(m, beat.from()), conclusion);
         }
@@ -155,9 +156,9 @@ final class Heartbeats {
         m.extensions.onTick();
         m.lease.renew();
         if (!m.liveness.detectSilence()) {
-            send(m); // Otherwise the stored event sends them.
+            send(m); // If a peer fell silent, storing that event sends the heartbeats.
         } else if (context.isActive()) {
-            context.emit(new MemberEffect.SayHello()); // It may be this appliance that was frozen.
+            context.emit(new MemberEffect.SayHello()); // The peer may seem silent because this appliance was frozen.
         }
         if (context.isActive() && context.journal().openOperation().isEmpty()) {
             context.emit(new MemberEffect.ListConnections());
@@ -184,7 +185,7 @@ final class Heartbeats {
         toVoters(m).forEach(m.context::emit);
     }
 
-    /** To the other voters, and to an owner of the claim that is no longer one. */
+    /** Addresses a heartbeat to each other voter, and to the claim's owner even if that is no longer a voter. */
     static List<MemberEffect> toVoters(Machines m) {
         DecisionContext context = m.context;
         if (context.journal()

@@ -41,7 +41,7 @@ final class Recovery {
         if (!context.ownsClaim() && !context.claim().isNone()) {
             m.lease.onActiveHeard(active); // The previous agent may have renewed its lease a moment ago.
         }
-        m.liveness.expectHeartbeat(active); // It may fail before its first heartbeat arrives.
+        m.liveness.expectHeartbeat(active); // The active appliance may fail before its first heartbeat arrives.
     }
 
     /** Only an operation whose saga reached the journal, or that runs on another appliance, can continue. */
@@ -59,7 +59,10 @@ final class Recovery {
                         : Answer.of(ExitCode.ROLLED_BACK, Answers.NOT_WRITTEN));
     }
 
-    /** The agent stopped between the member's journal and the saga's. Nothing was changed, so the claim goes back. */
+    /**
+     * The agent stopped after the member recorded the saga, but before the saga stored its first event. Nothing was
+     * changed, so the claim is rolled back.
+     */
     static void onSagaNeverOpened(Machines m, String saga) {
         DecisionContext context = m.context;
         if (!context.journal().openOperation().equals(Optional.of(saga))) {

@@ -88,7 +88,7 @@ public final class AccountRules {
         return accounts;
     }
 
-    /** What {@code self} lacks for the users that a group manages. */
+    /** Reports the problems with the accounts of a group's managed users on {@code self}. */
     public static List<Reason> ofUsers(List<GroupUser> users, String self, UnixAccounts here) {
         List<Reason> reasons = new ArrayList<>();
         for (GroupUser user : users) {

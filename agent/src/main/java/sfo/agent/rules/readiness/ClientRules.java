@@ -50,7 +50,7 @@ public final class ClientRules {
         return finding.code().equals(ReasonCode.RESERVATIONS_NOT_KEPT.code());
     }
 
-    /** Those findings of the active appliance that say what a handover costs its clients. */
+    /** Selects the active appliance's findings that describe how a handover affects clients. */
     public static List<Reason> costsOfHandover(List<Reason> findings) {
         return findings.stream()
                 .filter(finding -> isOnlyForHandover(finding) || needsConfirmation(finding))

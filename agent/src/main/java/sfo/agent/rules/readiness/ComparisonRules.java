@@ -14,7 +14,7 @@ public final class ComparisonRules {
 
     /** How many identical readings in a row confirm that a piece differs. */
     static final int SURE = 3;
-    /** The same for an asynchronous mirror, whose replica may lag by seconds. */
+    /** Like {@link #SURE}, for an asynchronous mirror, whose replica may lag by seconds. */
     static final int SURE_LATER = 20;
     /** The most readings of a piece that keeps changing. */
     static final int LAST = 40;

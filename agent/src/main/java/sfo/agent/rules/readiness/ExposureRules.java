@@ -27,7 +27,7 @@ public final class ExposureRules {
         return involving(group, group.shares());
     }
 
-    /** The same, limited to pairs that include one of the {@code changed} shares. */
+    /** The warnings for those pairs of shares that include one of the {@code changed} shares. */
     public static List<Reason> involving(GroupDefinition group, List<Share> changed) {
         Set<Share> wanted = Set.copyOf(changed);
         // Shares with the same directory and rules are compared once.

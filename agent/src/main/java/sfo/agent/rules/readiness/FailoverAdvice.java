@@ -8,8 +8,8 @@ import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
 
 /**
- * Each finding suggests the flag that answers it alone. This class makes them suggest one command with all the flags that the
- * failover needs, so that the command is not refused for another finding.
+ * Makes all findings suggest one failover command with every required flag. Each would otherwise suggest only its own
+ * flag, and another finding would refuse that command.
  */
 public final class FailoverAdvice {
     private static final String OVERRIDE = " --override \"REASON\"";

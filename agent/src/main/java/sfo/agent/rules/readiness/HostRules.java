@@ -22,7 +22,7 @@ public final class HostRules {
 
     private HostRules() {}
 
-    /** What would keep a standby from bringing up the group's interfaces. */
+    /** The problems that would prevent a standby from bringing up the group's interfaces. */
     public static List<Reason> nics(GroupDefinition group, String appliance, List<NicView> nics) {
         return group.interfaces().stream()
                 .flatMap(slot ->

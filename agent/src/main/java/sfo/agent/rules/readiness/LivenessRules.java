@@ -13,13 +13,16 @@ import sfo.protocol.control.Views.EvidenceView;
  * working channel. A single response outweighs both.
  */
 public final class LivenessRules {
-    /** Longer than the interval at which a peer's agent and mirrors try to reconnect. */
+    /**
+     * How long a response counts as recent. It exceeds the interval at which a peer's agent and mirrors try to
+     * reconnect.
+     */
     private static final Duration RECENT = Duration.ofSeconds(5);
 
-    /** Longer than the interval between a running peer's messages, even on a busy host. */
+    /** An upper bound on the interval between a running peer's messages, even on a busy host. */
     private static final Duration MAX_MESSAGE_GAP = Duration.ofSeconds(3);
 
-    /** Less than an appliance needs to boot. */
+    /** How long a probe's result may be reused. It is less than the time that an appliance needs to boot. */
     private static final Duration PROBE_REUSE = Duration.ofMillis(1_500);
 
     private LivenessRules() {}
@@ -35,7 +38,7 @@ public final class LivenessRules {
                 && lastSign.filter(sign -> sign.isAfter(began)).isEmpty();
     }
 
-    /** What one channel showed. */
+    /** The result of probing one channel. */
     public enum Heard {
         ANSWER,
         NOTHING

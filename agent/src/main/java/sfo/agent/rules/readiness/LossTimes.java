@@ -51,7 +51,7 @@ public record LossTimes(Map<Instant, Long> nanos, boolean beforeBoot) {
                 });
     }
 
-    /** The same for mirror states that were read just now. */
+    /** Makes the same check for mirror states that have just been read. */
     public static boolean areTrustworthy(Collection<MirrorState> mirrors, Instant probedAt, Instant wall) {
         return NONE.updated(mirrors, wall, 0).areTrustworthy(probedAt, wall, 0);
     }

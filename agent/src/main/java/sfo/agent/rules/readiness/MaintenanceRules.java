@@ -10,7 +10,7 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /**
- * What it means for a member to be in maintenance. Planned operations do not bring a group to it. A failover does, with a
+ * The rules for a member in maintenance. Planned operations do not bring a group to it. A failover does, with a
  * warning, because the alternative is an outage.
  */
 public final class MaintenanceRules {

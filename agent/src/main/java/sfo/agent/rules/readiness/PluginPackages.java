@@ -34,7 +34,7 @@ public final class PluginPackages {
             "IscsiServer",
             AutoService.COPYING);
 
-    /** Needed by the host or the agent, whatever priority the distribution gives them. */
+    /** The packages that the host or the agent needs, whatever priority the distribution gives them. */
     private static final List<String> BASE = List.of(
             "simple-failover",
             "iproute2",
@@ -119,10 +119,10 @@ public final class PluginPackages {
     /**
      * The packages that must not be removed, each with the reason.
      *
-     * @param groups those of which this appliance is a member, active or not
+     * @param groups the groups of which this appliance is a member, active or not
      * @param fences whether the settings name a fence device
      * @param base the distribution's base system
-     * @param usedByHost with the reasons
+     * @param usedByHost the packages that the host itself uses, each with the reason
      */
     public static Map<String, String> needed(
             List<GroupDefinition> groups, boolean fences, Set<String> base, Map<String, String> usedByHost) {

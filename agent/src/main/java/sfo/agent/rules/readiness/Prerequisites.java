@@ -95,7 +95,10 @@ public final class Prerequisites {
                 && !Destination.parse(service.destination()).isStream();
     }
 
-    /** What keeps an appliance from becoming a member. Its configured fence agents must be installed too. */
+    /**
+     * The missing prerequisites that prevent an appliance from becoming a member. Its configured fence agents must be
+     * installed too.
+     */
     public static List<Reason> toJoin(GroupDefinition group, SurveyView survey) {
         return Stream.concat(
                         missing(survey, p -> uses(group, p.name()) || p.family().equals("fence"), Weight.BLOCKS)
@@ -104,7 +107,7 @@ public final class Prerequisites {
                 .toList();
     }
 
-    /** What members lack for a change. A fault that is unrelated to the change does not block it. */
+    /** The members' missing prerequisites for a change. A fault that is unrelated to the change does not block it. */
     public static List<Reason> toChange(GroupDefinition before, GroupDefinition after, List<SurveyView> surveys) {
         GroupDefinition added = after.withVolumes(added(before.volumes(), after.volumes()))
                 .withShares(added(before.shares(), after.shares()))
@@ -166,7 +169,10 @@ public final class Prerequisites {
         return after.stream().filter(resource -> !known.contains(resource)).toList();
     }
 
-    /** What {@code sfo check} reports. Tools missing on the active appliance do not block a failover away from it. */
+    /**
+     * The missing prerequisites that {@code sfo check} reports. Tools missing on the active appliance do not block a
+     * failover away from it.
+     */
     public static List<Reason> toFailOver(GroupDefinition group, SurveyView survey, String active) {
         Weight worst = survey.appliance().equals(active) ? Weight.WARNS : Weight.BLOCKS;
         boolean essential = !lacks(survey, p -> uses(group, p.name()) && !OPTIONAL.contains(p.name()))

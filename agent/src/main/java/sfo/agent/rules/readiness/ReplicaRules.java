@@ -80,8 +80,8 @@ public final class ReplicaRules {
     }
 
     /**
-     * For a standby that missed the active appliance's last heartbeat. After a failed handover, that appliance serves under a
-     * new claim without its mirror, and the heartbeat may have said so.
+     * The finding for a standby that missed the active appliance's last heartbeat. After a failed handover, that
+     * appliance serves under a new claim without its mirror, and the heartbeat may have said so.
      */
     public static Optional<Reason> superseded(GroupDefinition group, Claim claim, List<MirrorState> own) {
         return own.stream()
@@ -101,7 +101,7 @@ public final class ReplicaRules {
                 + member;
     }
 
-    /** What a failover loses because of the way the volume is replicated, even while all is well. */
+    /** The data loss that the volume's kind of replication causes in any failover, even with a healthy mirror. */
     public static Optional<Reason> inherentLoss(String group, Volume volume) {
         String remedy = "to fail over, run: sfo failover " + group + " --accept-loss";
         if (volume.bySnapshots()) {

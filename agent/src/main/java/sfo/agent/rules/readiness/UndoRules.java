@@ -106,7 +106,7 @@ public final class UndoRules {
         return mine.stream().anyMatch(s -> s.sync() == Sync.SYNCING);
     }
 
-    /** Reasons that stand in the way, once the operator's override and acceptance of loss are taken into account. */
+    /** The reasons that still refuse the operation after the operator's override and acceptance of loss. */
     public static List<Reason> refusing(List<Reason> reasons, Optional<String> override, boolean acceptLoss) {
         return reasons.stream()
                 .filter(r -> !(r.weight() == Weight.WARNS

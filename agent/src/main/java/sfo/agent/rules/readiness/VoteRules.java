@@ -11,7 +11,7 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.peer.GroupMessage.Propose.Basis;
 
-/** What follows from a {@link ReplicaRecord} for a voter and for a candidate (ADR 0011). */
+/** Interprets a {@link ReplicaRecord} for a voter and for a candidate (ADR 0011). */
 public final class VoteRules {
     private static final Set<Sync> INTACT = Set.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN);
 
@@ -56,7 +56,10 @@ public final class VoteRules {
                 };
     }
 
-    /** Whether every replica is still what its primary left. A record cannot vouch for one that was damaged or promoted. */
+    /**
+     * Whether every replica is unchanged since its primary last wrote to it. A record proves nothing about a replica
+     * that was damaged or promoted.
+     */
     public static boolean areIntact(GroupDefinition group, List<MirrorState> replicas) {
         return group.mirroredVolumes().stream()
                 .allMatch(volume -> replicas.stream()
@@ -72,7 +75,7 @@ public final class VoteRules {
                         + " --accept-loss");
     }
 
-    /** What an operator sees while no majority has stored that the replicas are outdated. */
+    /** The finding that writes are held because no majority has stored that the replicas are outdated. */
     public static Reason held(String group) {
         return ReasonCode.WRITES_HELD.blocks(
                 "writes are held until a majority of the voters has recorded that the standby's replicas are outdated",

@@ -33,7 +33,7 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
         return new Adjustment(apply, revert);
     }
 
-    /** The new form of the servers and interfaces that run under {@code from}, and that this may restart. */
+    /** The new definitions of the running servers and interfaces that this adjustment may restart. */
     public List<Resource> restarted(Plan from) {
         return apply.stream()
                 .filter(step -> from.step(step.id()).isPresent()

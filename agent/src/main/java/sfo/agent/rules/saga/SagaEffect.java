@@ -9,7 +9,7 @@ public sealed interface SagaEffect {
     /** Inspect every step's resource; {@link SagaInput.CheckpointTaken} answers. */
     record TakeCheckpoint() implements SagaEffect {}
 
-    /** {@link SagaInput.Applied} answers. */
+    /** Apply the step; {@link SagaInput.Applied} answers. */
     record Apply(Step step) implements SagaEffect {}
 
     /**
@@ -19,13 +19,13 @@ public sealed interface SagaEffect {
     record Settle(Step step) implements SagaEffect {}
 
     /**
-     * {@link SagaInput.Reverted} answers.
+     * Revert the step; {@link SagaInput.Reverted} answers.
      *
      * @param failures the number of failed attempts, which determines the delay
      */
     record Revert(Step step, int failures) implements SagaEffect {}
 
-    /** Ask the host whether all of them still hold; {@link SagaInput.Checked} answers. */
+    /** Check that the completed steps are still in effect; {@link SagaInput.Checked} answers. */
     record Check(List<Step> done) implements SagaEffect {}
 
     /** Change what is served to the plan whose intent is stored; {@link SagaInput.AdjustOver} answers. */

@@ -40,14 +40,14 @@ public sealed interface SagaInput extends SagaRequest {
      */
     record Checked(String missing) implements SagaInput {}
 
-    /** Replay the inverses, then hand over. */
+    /** Reverts the steps, and then hands the group over. */
     record Undo(String to, String user, String reason, boolean move, boolean force) implements SagaInput {
         public Undo(String to, String user, String reason) {
             this(to, user, reason, false, false);
         }
     }
 
-    /** Replay the inverses: another appliance holds the group. */
+    /** Reverts the steps, because another appliance owns the group. */
     record Release(String why) implements SagaInput {}
 
     record StorePermit(Claim claim, List<Target> targets, long validMillis) implements SagaInput {}

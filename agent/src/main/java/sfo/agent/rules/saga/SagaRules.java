@@ -10,9 +10,9 @@ import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** What a saga does next. The same rules serve a first run, a restart, a rollback and an undo. */
+/** Decides what a saga does next. The same rules serve a first run, a restart, a rollback and an undo. */
 public final class SagaRules {
-    /** An inverse that failed this often is left to the operator. */
+    /** The number of attempts to revert a step before it is left to the operator. */
     public static final int MAX_ATTEMPTS = 3;
 
     private SagaRules() {}
@@ -284,7 +284,7 @@ public final class SagaRules {
         return acts;
     }
 
-    /** Done, or failed without being essential. */
+    /** Whether the step has succeeded, or has failed and is not essential. */
     private static boolean isOver(SagaState state, String id) {
         return state.plan()
                 .step(id)

@@ -140,7 +140,7 @@ public record SagaState(
         return opened.orElseThrow().kind() == SagaEvent.Kind.HAND_OVER && !wasOpen;
     }
 
-    /** What the operator typed to start the handover, for messages. */
+    /** The name of the command that started the handover, for messages. */
     public String handOverWord() {
         return undo.filter(SagaEvent.UndoRequested::move).isPresent() ? "move" : "undo";
     }

@@ -44,7 +44,10 @@ public final class SagaViews {
                                 .isPresent());
     }
 
-    /** A saga that runs forward has a {@code why} only after its undo was given up. */
+    /**
+     * Whether the saga was continued after it served. A saga that runs forward has a {@code why} only after its undo
+     * was given up.
+     */
     private static boolean reopened(SagaState state) {
         return state.undo().isEmpty()
                 && (state.back() ? state.wasOpen() : !state.why().isEmpty());
@@ -157,7 +160,10 @@ public final class SagaViews {
                 : Answer.of(ExitCode.ROLLED_BACK, undone).with(view);
     }
 
-    /** Milliseconds that a plan takes, by its longest chain; a rough figure from runs on small machines. */
+    /**
+     * Estimates a plan's duration in milliseconds from its longest chain of steps, using rough figures from small
+     * machines.
+     */
     public static long estimate(Plan plan) {
         return plan.steps().stream().mapToLong(s -> chain(plan, s)).max().orElse(0);
     }

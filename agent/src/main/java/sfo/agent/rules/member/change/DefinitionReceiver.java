@@ -61,7 +61,7 @@ public final class DefinitionReceiver {
             claims.adopt(message.claim(), "received with the group definition");
         }
         if (!voter && !context.ownsClaim() && context.journal().servingSaga().isPresent()) {
-            sagas.release(); // No heartbeat will arrive to trigger it.
+            sagas.release(); // A former voter gets no heartbeat that would trigger the release.
         }
         answer(message, context.journal().version(), notAVoter(definition));
     }

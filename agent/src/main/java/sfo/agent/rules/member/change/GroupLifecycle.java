@@ -22,7 +22,10 @@ import sfo.protocol.peer.GroupMessage;
 
 /** Creates a group on its home appliance, and destroys it on the active one. */
 public final class GroupLifecycle {
-    /** A member starts the group's actors and journal first, which is slow in an agent that has just started. */
+    /**
+     * The wait for voters to store a new group. Each starts the group's actors and journal first, which is slow in an
+     * agent that has just started.
+     */
     private static final Duration OFFER_TIMEOUT = Duration.ofSeconds(20);
 
     private final DecisionContext context;

@@ -14,8 +14,8 @@ import sfo.protocol.model.GroupDefinition;
 /** Changes a group's definition while no appliance serves it, so that an operator can remove what prevents a start. */
 final class OfflineChange {
     /**
-     * A standby skips at least this many versions, and takes one that no other standby would. Its definition then does not
-     * share a number with one that the failed appliance stored and never sent.
+     * A standby skips at least this many definition versions, and picks a number that no other standby would. This
+     * avoids a collision with a version that the failed appliance stored but never sent.
      */
     private static final long GAP = 64;
 
@@ -29,7 +29,10 @@ final class OfflineChange {
         this.resume = resume;
     }
 
-    /** Possible on the appliance that is waiting to serve, or on a standby that has proved that appliance down. */
+    /**
+     * Whether this appliance may make the change: it is waiting to serve, or is a standby that has proved the owner
+     * down.
+     */
     boolean isPossible() {
         boolean idle = context.standing() == Standing.UNCONFIRMED
                 || (context.servesNothing() && liveness.state(context.claim().appliance()) == PeerState.DOWN);

@@ -75,7 +75,7 @@ final class QuorumChange {
             context.define(both);
             awaitVoters();
         } else if (override.isPresent() && !GroupRules.isMajority(old(both), responding)) {
-            // The same voters are missing for the held writes and for the lease.
+            // The held writes and the lease depend on the same missing voters, so override both.
             vote.override(override.get());
             lease.override(override.get());
             resources.begin(both.settled());

@@ -50,7 +50,7 @@ public final class StandbyChange {
         this.replicas = replicas;
     }
 
-    /** Whether the replicas must move before {@code to} can receive the group. */
+    /** Whether {@code to} must become the standby before it can receive the group. */
     public boolean isNeeded(String to) {
         return !context.definition().replicas().isEmpty()
                 && !context.definition().standbyOf(context.self()).equals(Optional.of(to));

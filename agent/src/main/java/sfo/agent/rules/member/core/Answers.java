@@ -9,7 +9,7 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.plan.Plan;
 
-/** The answers that several machines give. */
+/** The answers that several state machines share. */
 public final class Answers {
     public static final String NOT_WRITTEN =
             "the journal could not be written. No changes were made. See the agent's log.";

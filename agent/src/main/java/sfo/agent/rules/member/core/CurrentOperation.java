@@ -7,7 +7,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.model.Reason;
 
-/** The slot for the operation in progress. A machine that is idle sees no state of its own here. */
+/** Holds the operation in progress. Each state machine sees the operation's state only while it runs that operation. */
 public final class CurrentOperation {
     /** How long an operation waits for a peer's answer. */
     public static final Duration PEER_TIMEOUT = Duration.ofSeconds(5);

@@ -82,7 +82,7 @@ public sealed interface MemberEffect {
     /** Asks the members' hello endpoints which claim they know; {@link Input.PeerClaims} answers. */
     record AskClaims(String requestId, List<String> members) implements MemberEffect {}
 
-    /** {@link Input.SagaRead} answers. */
+    /** Reads a saga's state; {@link Input.SagaRead} answers. */
     record ReadSaga(String requestId, OperatorRequest request, String saga) implements MemberEffect {}
 
     /** Whether diverged writes on this group's replicas may be discarded. */
@@ -110,10 +110,10 @@ public sealed interface MemberEffect {
     /** {@link Input.Wake} follows after this time, unless another of these replaces it. */
     record WakeIn(long millis) implements MemberEffect {}
 
-    /** {@link Input.Connected} answers. */
+    /** Lists the clients' TCP connections; {@link Input.Connected} answers. */
     record ListConnections() implements MemberEffect {}
 
-    /** {@link Input.Hello} answers, once for each peer that responds. */
+    /** Sends a hello to every peer; {@link Input.Hello} answers once for each peer that responds. */
     record SayHello() implements MemberEffect {}
 
     /** Removes a failed appliance from the cluster's membership (ADR 0003). */

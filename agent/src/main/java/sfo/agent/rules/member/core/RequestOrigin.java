@@ -10,7 +10,7 @@ import sfo.protocol.peer.GroupMessage;
 public record RequestOrigin(String appliance, String id) {
     private static final String PREFIX = "forwarded/";
 
-    /** Empty for a request of a local operator. */
+    /** Decodes the origin from a request's id; empty for a request of a local operator. */
     public static Optional<RequestOrigin> of(String requestId) {
         if (!requestId.startsWith(PREFIX)) {
             return Optional.empty();

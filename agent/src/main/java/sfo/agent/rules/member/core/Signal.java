@@ -2,7 +2,10 @@ package sfo.agent.rules.member.core;
 
 import sfo.protocol.control.Answer;
 
-/** A notice from a machine to one that it may not import. The router delivers it at once, within the decision. */
+/**
+ * A notification between state machines that must not depend on each other. The router delivers it at once, within the
+ * decision.
+ */
 public sealed interface Signal {
     /** The operation is about to end with this answer. */
     record Finishing(Answer answer) implements Signal {}

@@ -11,7 +11,7 @@ public interface Stage {
     /**
      * A standby has forwarded the request, and waits for the active appliance's answer.
      *
-     * @param reportedAt when that last reported on the request, by the monotonic clock
+     * @param reportedAt when the active appliance last reported on the request, by the monotonic clock
      */
     record Forwarded(String to, long reportedAt) implements Stage {}
 }

@@ -1,6 +1,6 @@
 /**
- * What all of a member's state machines share: inputs, effects, the context of one decision and the operation in
- * progress. Knows none of the machines.
+ * The types that a member's state machines share: inputs, effects, the decision context and the current operation.
+ * Depends on none of the machines.
  */
 @NullMarked
 package sfo.agent.rules.member.core;

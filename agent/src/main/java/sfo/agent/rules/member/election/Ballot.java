@@ -14,7 +14,7 @@ import sfo.protocol.peer.GroupMessage.Propose.Basis;
  * A candidate's count of the votes for its claim.
  *
  * @param group the definition that names the voters
- * @param basis why the candidate takes its replica for current; empty if it does not rely on that
+ * @param basis the candidate's evidence that its replica is up to date; empty if it does not rely on that
  * @param answers by voter, its last answer to this claim
  */
 public record Ballot(

@@ -32,7 +32,7 @@ public final class Claims {
                 context.journal().definition().map(GroupDefinition::generation).orElse(0L));
     }
 
-    /** The same, and also above this generation. */
+    /** A claim for this appliance above every known claim and above {@code generation}. */
     public Claim next(long generation) {
         return new Claim(Math.max(context.claim().generation(), generation) + 1, context.self(), context.newId());
     }
@@ -44,10 +44,10 @@ public final class Claims {
         liveness.expectHeartbeat(claim.appliance()); // The owner may fail before its first heartbeat.
     }
 
-    /** Stores a claim that another appliance reported. An appliance that receives a claim this way is bound at once. */
+    /** Stores a claim that another appliance reported. If the claim names this appliance, the lease applies at once. */
     public void adopt(Claim claim, String why) {
         if (isProposing(claim)) {
-            return; // Only the ballot can make it valid.
+            return; // Only winning the ballot makes our own proposal valid.
         }
         if (isAbandonedProposal(claim)) {
             // The votes came after the operator was told that the failover had failed.
@@ -67,7 +67,10 @@ public final class Claims {
                 .isPresent();
     }
 
-    /** An appliance that has lost its journal cannot tell an abandoned proposal from a claim that it won. */
+    /**
+     * Whether the claim is a proposal that this appliance abandoned. One that has lost its journal cannot tell an
+     * abandoned proposal from a claim that it won.
+     */
     private boolean isAbandonedProposal(Claim claim) {
         return claim.appliance().equals(context.self())
                 && !claim.isGivenBack()
@@ -80,17 +83,20 @@ public final class Claims {
         boolean bound = LeaseRules.isBound(context.journal());
         store(returned(to, claim), why);
         if (bound) {
-            lease.bind(); // The owner stays bound, whether or not it learns of the new claim.
+            lease.bind(); // The lease still binds the owner, whether or not it learns of the new claim.
         }
     }
 
-    /** Rolls a failover's claim back to the former active appliance, which is bound as soon as it learns of it (I2). */
+    /**
+     * Rolls a failover's claim back to the former active appliance, which the lease binds as soon as it learns of the
+     * rollback (I2).
+     */
     public void rollBack(String to, Claim claim, String why) {
         adopt(returned(to, claim), why);
         lease.bind();
     }
 
-    /** The same for the claim of the saga in progress, if that saga took the group from another appliance. */
+    /** Rolls back the claim of the current saga, if that saga took the group from another appliance. */
     public void rollBack(String why) {
         context.journal()
                 .returnsTo()
@@ -98,7 +104,10 @@ public final class Claims {
                 .ifPresent(to -> rollBack(to, context.claim(), why));
     }
 
-    /** Gives the claim of this appliance, which serves nothing, to its standby. That is bound as soon as it learns of it. */
+    /**
+     * Cedes the claim to the standby after this appliance has stopped serving. The lease binds the standby as soon as
+     * it learns of the claim.
+     */
     public void cede(String to) {
         store(Claim.ceded(context.claim().generation() + 1, to, context.newId()), "ceded to " + to);
         lease.bind();

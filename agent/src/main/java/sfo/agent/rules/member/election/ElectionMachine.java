@@ -228,8 +228,10 @@ public final class ElectionMachine {
                 + " until it has heard from all other members: " + why);
     }
 
-    /** Whatever this appliance has forgotten, one of the others knows. So it votes again once it has heard them all.
-     * Returns whether it has just done so. */
+    /**
+     * Ends an abstention once every other voter has been heard, because together they know every claim that this
+     * appliance may have lost. Returns whether the abstention has just ended.
+     */
     public boolean catchUp() {
         if (!context.journal().abstains()
                 || !liveness.selfAnd(liveness::isFresh).containsAll(context.otherVoters())) {
@@ -240,7 +242,7 @@ public final class ElectionMachine {
                 .max()
                 .orElse(0);
         if (newest > context.journal().version() && context.ownsClaim() && !context.servesNothing()) {
-            context.define(context.definition().above(newest)); // What is being served takes precedence.
+            context.define(context.definition().above(newest)); // The served definition takes precedence.
         }
         if (newest <= context.journal().version()) {
             endAbstention("heard from " + String.join(", ", context.otherVoters()));

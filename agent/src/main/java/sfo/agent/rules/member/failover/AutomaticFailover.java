@@ -44,7 +44,7 @@ public final class AutomaticFailover {
     /** The operator in the history. No Unix user has this name. */
     public static final String OPERATOR = "automatic failover";
 
-    /** Longer than the heartbeat interval. */
+    /** The minimum silence of the active appliance. It must exceed the heartbeat interval. */
     private static final Duration SILENCE = Duration.ofMillis(1_500);
 
     /** Each member that could take over waits this much longer than the one before it. */
@@ -52,7 +52,7 @@ public final class AutomaticFailover {
 
     /** An appliance that responds without its agent has this long after its lease has expired, enough to restart a crashed agent. */
     private static final Duration AGENT_GRACE = Duration.ofSeconds(25);
-    /** A second automatic failover within this time is the last. */
+    /** A second automatic failover within this time suspends automatic failover. */
     private static final Duration REPEAT_WINDOW = Duration.ofHours(1);
 
     /** Refusals that mean that the active appliance may be running, or a receiver is not ready. They are not failed attempts. */
@@ -126,7 +126,10 @@ public final class AutomaticFailover {
         return Optional.of(new OperatorRequest.Failover(options, new Operator(0, OPERATOR, evidence)));
     }
 
-    /** The timing rule cannot vouch for a replica of an appliance that still runs. */
+    /**
+     * Whether the active appliance's agent has been gone long enough for a failover. Always false for mirrored volumes
+     * under the timing rule, which cannot prove a replica up to date while its primary's host still runs.
+     */
     private boolean hasLostAgent() {
         return (isDecidedByVote() || context.definition().mirroredVolumes().isEmpty()) && lease.hasExpired(AGENT_GRACE);
     }
@@ -144,14 +147,17 @@ public final class AutomaticFailover {
                 && (staysBehind || !isRepeated());
     }
 
-    /** An automatic handover counts from its start, and the count travels with the group. */
+    /** Records an automatic handover when it starts, so that the record moves with the group. */
     public void onHandingOver() {
         if (isRunning() && context.definition().autoFailover().isPresent()) {
             count();
         }
     }
 
-    /** The giver has counted the handover. The later of the two clocks counts, so that the limit holds on both appliances. */
+    /**
+     * Records the handover again by the receiver's clock. The later time is kept, so the limit on repeated failovers
+     * holds on both appliances.
+     */
     public void onReceived(SagaEvent.Opened handover) {
         if (handover.user().equals(OPERATOR) && context.isActive()) {
             context.definition().autoFailover().ifPresent(setting -> recordLast(setting.suspended()));
@@ -270,14 +276,17 @@ public final class AutomaticFailover {
         return Optional.empty();
     }
 
-    /** Stored with the claim, so that an attempt which a crash interrupts is not repeated. */
+    /** Records the attempt with the claim, so that an attempt which a crash interrupts is not repeated. */
     void onClaiming() {
         if (isRunning()) {
             stop("an automatic failover did not complete");
         }
     }
 
-    /** A failed attempt stops automatic failover. One that only doubted the failure, and fenced nothing, does not. */
+    /**
+     * Suspends automatic failover after a failed attempt, unless the attempt fenced nothing and was refused only
+     * because the peer might be alive.
+     */
     public void onFinishing(Answer answer) {
         if (!isRunning() || answer.exit() == ExitCode.DONE) {
             return;
@@ -296,7 +305,7 @@ public final class AutomaticFailover {
         }
     }
 
-    /** After any failover to this appliance has succeeded. */
+    /** Called after any failover to this appliance has succeeded. */
     public void onTookOver(SagaEvent.Opened failover) {
         Optional<AutoFailover> setting = context.definition().autoFailover();
         if (!failover.user().equals(OPERATOR) || setting.isEmpty() || !context.isActive()) {
@@ -314,7 +323,7 @@ public final class AutomaticFailover {
                         context.store((n, at) -> new GroupEvent.AutoFailoverStopped(n, why, setting.since(), at)));
     }
 
-    /** Why this appliance starts no automatic failover; empty while an attempt is running, or if it does start them. */
+    /** Why this appliance has suspended automatic failover; empty if it has not, or while an attempt is running. */
     public static String stopReason(GroupState journal) {
         return journal.openOperation().isPresent() ? "" : journal.autoStopped();
     }

@@ -49,7 +49,7 @@ import sfo.protocol.plan.Resource.RaisedInterface.Fallback;
 
 /** A failover on the surviving appliance, from the request to the start of its saga. */
 public final class FailoverMachine {
-    /** The probes have been sent by then. Work that starts earlier would delay them. */
+    /** The delay before the saga is prepared. Starting earlier would hold up the liveness probes. */
     private static final Duration PREPARE_DELAY = Duration.ofMillis(100);
 
     /** An automatic failover polls for the lease and the votes, because the one-second tick would delay it. */
@@ -162,7 +162,7 @@ public final class FailoverMachine {
     private void onAssessed(Assessment assessment) {
         Requests.Failover options = options();
         String from = assessment.from();
-        // Nothing is powered off for a fault that the lease has already dealt with, unless the operator asks for it.
+        // Do not fence an appliance that its lease has already stopped, unless the operator asks for it.
         boolean byLease = !options.fence()
                 && operation.isIn(FailoverState.Assessing.class)
                 && preflight.isStoppedByLease(assessment, Duration.ofMillis(operation.elapsedMillis()));
@@ -208,7 +208,10 @@ public final class FailoverMachine {
         }
     }
 
-    /** A failover that nothing else refuses asks the voters, because one may be starting just now. */
+    /**
+     * Adds the finding that votes are missing, unless the failover would otherwise proceed. It then asks the voters
+     * anyway, because one may be starting just now.
+     */
     private List<Reason> withMissingVotes(Assessment assessment, List<Reason> found) {
         boolean proceeds = !options().dryRun()
                 && UndoRules.refusing(found, options().override(), options().acceptLoss())
@@ -342,7 +345,9 @@ public final class FailoverMachine {
                 assessment, "writes may be missing", VoteRules.outdated(context.group(), context.self(), voter));
     }
 
-    /** Repeated, because a voter may still be waiting for the lease or for the definition. */
+    /**
+     * Requests the votes. This is repeated, because a voter may still be waiting for the lease or for the definition.
+     */
     public void requestVotes() {
         operation.stage(FailoverState.Voting.class).ifPresent(state -> election.requestVotes(state.ballot()));
     }

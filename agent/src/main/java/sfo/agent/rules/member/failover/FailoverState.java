@@ -29,7 +29,7 @@ public sealed interface FailoverState extends Stage {
     record Voting(Takeover takeover, Ballot ballot) implements FailoverState, Candidacy {}
 
     /**
-     * What the pre-flight checks have approved.
+     * A takeover that has passed the pre-flight checks.
      *
      * @param byLease whether the failed appliance still responds, and only its expired lease has stopped it
      */

@@ -214,7 +214,10 @@ public final class HandoverGiver {
         }
     }
 
-    /** A receiver that does not report the permit's claim may already have refused the permit. */
+    /**
+     * Whether the receiver is using the permit. One that does not report the permit's claim may already have refused
+     * the permit.
+     */
     private boolean isInUse(Offer offer) {
         return liveness.heartbeat(offer.receiver())
                 .filter(beat -> beat.claim().equals(offer.claim()))
@@ -240,13 +243,16 @@ public final class HandoverGiver {
         send(offer);
     }
 
-    /** When a receiver that no voter has confirmed passes no more traffic. */
+    /** The time by which the receiver has stopped passing traffic, unless a voter has confirmed it. */
     private long expiry(Duration validity) {
         return context.deadline(
                 validity.plus(Timings.PERMIT_WAIT.minus(Timings.PERMIT)).plus(lease.expiryWait()));
     }
 
-    /** Repeated until the outcome is known. A copy changes nothing, and one that comes too late is refused. */
+    /**
+     * Sends the permit, and is repeated until the outcome is known. The receiver ignores a duplicate and refuses a late
+     * copy.
+     */
     private void send(Offer offer) {
         context.send(
                 offer.receiver(),
@@ -376,7 +382,10 @@ public final class HandoverGiver {
                 && !((expired.mayLackWrites() || SpareRules.hasSpare(group) || hasFailedLink()) && isMirrorLost());
     }
 
-    /** The receiver may then have served clients for a long time without being heard here (I4). */
+    /**
+     * Whether this appliance has a link fault. If so, the receiver may have served clients for a long time without
+     * being heard here (I4).
+     */
     private boolean hasFailedLink() {
         return health.faults().stream().anyMatch(fault -> fault.kind() == Fault.Kind.LINK);
     }

@@ -21,7 +21,10 @@ import sfo.protocol.plan.Plan;
 
 /** The receiver's side of the permit protocol. */
 public final class HandoverReceiver {
-    /** By then the giver has usually closed the address. If it has not, the duplicate-address check is repeated. */
+    /**
+     * The usual time until the giver has closed the address. If it takes longer, the duplicate-address check is
+     * repeated.
+     */
     private static final Duration GIVER_CLOSES = Duration.ofMillis(100);
 
     private final DecisionContext context;
@@ -134,7 +137,7 @@ public final class HandoverReceiver {
     }
 
     /**
-     * Refuses for good: the request is forgotten, so that no later copy of the permit is accepted. A permit that was
+     * Refuses permanently: the request is forgotten, so that no later copy of the permit is accepted. A permit that was
      * accepted gets no answer here, because only its outcome may be reported.
      */
     private void refuse(String giver, Claim claim, String why) {

@@ -7,7 +7,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.Target;
 
 /**
- * What the giver offers.
+ * The giver's offer of a handover.
  *
  * @param saga the saga that released the resources
  * @param claim the receiver's claim, which also identifies the permit

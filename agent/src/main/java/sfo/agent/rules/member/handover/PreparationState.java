@@ -6,7 +6,7 @@ import sfo.protocol.model.MirrorState;
 
 /** The states of an undo or move while the giver still serves the group. */
 public sealed interface PreparationState extends Stage {
-    /** A busy mount would fail a move only after clients were interrupted, so it is looked for first. */
+    /** Checks for busy mounts first, because one would otherwise fail the move after clients were interrupted. */
     record InspectingMounts() implements PreparationState {}
 
     /**

@@ -27,7 +27,10 @@ public final class LivenessMachine {
     /** The active appliance is probed after one missed heartbeat, so that the proof falls in the proof window. */
     private static final long HEARTBEAT_TIMEOUT_MILLIS = 1_300;
 
-    /** A running peer that receives nothing from here may be noticed only this long after its last message. */
+    /**
+     * How long a silent peer keeps being probed. A running peer that receives nothing from here may be noticed only
+     * this long after its last message.
+     */
     private static final Duration PROBE_PERIOD = Duration.ofSeconds(10);
 
     /** A voter reports a peer's heartbeat for as long as it does not consider that peer silent. */
@@ -105,7 +108,9 @@ public final class LivenessMachine {
         return mark.substring(0, mark.lastIndexOf(':') + 1);
     }
 
-    /** Stored, because otherwise the old proof would count again after a reboot. */
+    /**
+     * Withdraws the proof that the peer is down. This is journaled, or the old proof would apply again after a reboot.
+     */
     private void withdrawProof(String peer) {
         if (context.journal().deaths().containsKey(peer)) {
             context.store((n, at) -> new GroupEvent.LookedAt(n, peer, false, at));
@@ -295,7 +300,7 @@ public final class LivenessMachine {
         return memory.connections().getOrDefault(appliance, List.of());
     }
 
-    /** While a saga runs, the list from before it is kept. */
+    /** Records the clients' connections. While a saga runs, the earlier list is kept. */
     public void onConnections(List<String> connections) {
         if (context.journal().openOperation().isEmpty()) {
             memory = memory.withConnections(context.self(), connections);

@@ -66,7 +66,9 @@ public final class LocalReplicas {
                 .areTrustworthy(probedAt, context.now().wall(), context.now().nanos());
     }
 
-    /** The vote needs no times, so under it any proof that the active appliance is down can be used. */
+    /**
+     * Whether a proof that the active appliance is down can be used. Under the replica vote, its time does not matter.
+     */
     public boolean isProofUsable(Instant probedAt) {
         // The primary does not pause before it continues without a standby that is shutting down.
         return context.journal().replicas().enforced()

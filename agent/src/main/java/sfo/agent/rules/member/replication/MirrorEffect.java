@@ -5,7 +5,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
 
-/** What the replication of one group asks its actor to do. */
+/** The effects that a group's replication state machine asks its actor to perform. */
 public sealed interface MirrorEffect {
     record Send(String to, MirrorMessage message) implements MirrorEffect {}
 

@@ -10,7 +10,10 @@ import sfo.protocol.peer.MirrorMessage;
 
 /** An input to the replication of one group. */
 public sealed interface MirrorInput {
-    /** Empty if the group was destroyed, or this appliance is no longer a member. */
+    /**
+     * This appliance's role has changed. The assignment is empty if the group was destroyed or the appliance has left
+     * it.
+     */
     record Assigned(Optional<Assignment> assignment) implements MirrorInput {}
 
     /** The mirror states in a peer's heartbeat. */

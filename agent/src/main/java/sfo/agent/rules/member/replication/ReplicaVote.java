@@ -109,8 +109,8 @@ public final class ReplicaVote {
     }
 
     /**
-     * Call before a claim is stored. Its owner may serve without the named standby, unless it is that standby or only gets
-     * its claim back.
+     * Call before a claim is stored. Marks the replicas as outdated, because the new owner may serve without the
+     * recorded standby. The record stays if the new owner is that standby, or only gets its claim back.
      *
      * @param isolated whether this appliance's lease has expired
      * @param leaseWait how long it takes to expire otherwise
@@ -225,7 +225,7 @@ public final class ReplicaVote {
         }
     }
 
-    /** A record that the lost journal had issued may still be on its way. This one replaces it. */
+    /** Issues a new record, to supersede any that was sent before the journal was lost and is still in transit. */
     public void onCaughtUp() {
         if (context.ownsClaim() && record().enforced()) {
             store(next("", true), false);

@@ -377,7 +377,7 @@ public final class ReplicationMachine {
         endRead();
     }
 
-    /** Adds why a mirror does not start to the state that shows that it has not. */
+    /** Adds the reason why a mirror has not started to its state. */
     private MirrorState withObstacle(MirrorState mirror) {
         String volume = mirror.volume();
         if (!isStandalone(mirror)) {

@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the vote does not store.
+ * The in-memory state of the replica vote.
  *
  * @param releasing the links that have asked for their release, and can therefore never be recorded as current again
  * @param superseded present once another appliance has claimed the group while this one still has its resources

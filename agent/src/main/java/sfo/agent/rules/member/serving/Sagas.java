@@ -28,7 +28,10 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource.RaisedInterface.Fallback;
 
-/** Plans sagas, opens them and reopens them. Each is recorded in the member's journal before it is told (I3). */
+/**
+ * Plans sagas, opens them and reopens them. Each is recorded in the member's journal before the saga's actor is
+ * notified (I3).
+ */
 public final class Sagas {
     private final DecisionContext context;
     private final LivenessMachine liveness;
