@@ -34,7 +34,7 @@ final class BackupSeal {
         this.authorities = authorities;
     }
 
-    /** @throws IOException if a file can't be read or is not what it should be; the message names it */
+    /** @throws IOException if a file can't be read or is invalid; the message names it */
     static BackupSeal load(Settings.Tls tls) throws IOException {
         List<X509Certificate> own = certificates(tls.certificate());
         return new BackupSeal(key(tls.key()), own.get(0), certificates(tls.authority()));

@@ -32,10 +32,10 @@ final class BackupStore {
 
     private final Path folder;
 
-    /** @param bad why it was set aside, if it was */
+    /** @param bad why the backup was marked as damaged; empty if it is valid */
     record Entry(BackupRef ref, Optional<String> bad) {}
 
-    /** @param folder made if missing */
+    /** @param folder the store's directory, which is created if it is missing */
     BackupStore(Path folder) throws IOException {
         this.folder = folder;
         makeFolder(folder.resolve(PINS));
@@ -159,7 +159,7 @@ final class BackupStore {
         sync(parent(target));
     }
 
-    /** On a full disk, the partial file would take the space that the next attempt needs. */
+    /** Deletes a partly written file. On a full disk, it would take the space that the next attempt needs. */
     private static void deleteHalf(Path aside, IOException cause) {
         try {
             Files.deleteIfExists(aside);

@@ -186,7 +186,10 @@ final class BackupVault {
         return new String(BackupText.write(load(ref).backup()), StandardCharsets.UTF_8);
     }
 
-    /** Line ends and surrounding blanks may have been changed by an editor or a mail program. */
+    /**
+     * Verifies an exported backup. Tolerates line endings and surrounding blanks that were changed by an editor or a
+     * mail program.
+     */
     Inventory read(String text, boolean trustSigner) throws BadBackup {
         String lines = text.lines()
                 .map(String::strip)
@@ -222,7 +225,7 @@ final class BackupVault {
                 Optional<Inventory> inventory = Optional.of(load(ref).inventory());
                 return new Backups.Found(Optional.of(ref), choice.age(), inventory, choice.reasons());
             } catch (BadBackup | IOException e) {
-                // marked as bad by load; the next older one may be good
+                // load has marked this backup as damaged. The next older one may be valid.
                 LOG.warn("cannot use config backup {}: {}", ref, e.getMessage());
             }
         }
@@ -301,7 +304,7 @@ final class BackupVault {
         return texts;
     }
 
-    /** A backup can expire while a request for it is on its way. That must not list it as damaged. */
+    /** Loads a backup that may have expired since it was requested. An expired backup is not marked as damaged. */
     private Loaded loadIfKept(BackupRef ref) throws IOException, BadBackup {
         if (index.of(ref.appliance()).stream().noneMatch(kept -> kept.ref().equals(ref))) {
             throw new BadBackup("config backup " + ref + " has expired; see: sfo backup list");

@@ -61,7 +61,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     public record Show(String appliance, long sequence, ActorRef<StatusReply<Inventory>> replyTo) implements Command {}
 
-    /** The text of a backup's file; by default of the newest good one. */
+    /** Requests the text of a backup's file, by default that of the newest valid backup. */
     public record Export(String appliance, OptionalLong sequence, ActorRef<StatusReply<String>> replyTo)
             implements Command {}
 
@@ -72,13 +72,13 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     public record Diff(String appliance, long before, long after, ActorRef<StatusReply<List<String>>> replyTo)
             implements Command {}
 
-    /** Reads and checks every kept backup again, now. */
+    /** Verifies every stored backup now. */
     public record VerifyNow(ActorRef<StatusReply<Verified>> replyTo) implements Command {}
 
-    /** Which backup of {@code appliance} to fail {@code group} over from. */
+    /** Requests the backup of {@code appliance} to use for a failover of {@code group}. */
     public record NewestFor(String appliance, String group, ActorRef<StatusReply<Found>> replyTo) implements Command {}
 
-    /** An open saga refers to this backup: it is kept until {@link Release}, also over restarts. */
+    /** Protects a backup that an open saga uses from deletion until {@link Release}, even across restarts. */
     public record Hold(String saga, BackupRef ref, ActorRef<StatusReply<BackupRef>> replyTo) implements Command {}
 
     /** Ends a {@link Hold}. An unknown saga is ignored. */

@@ -40,7 +40,7 @@ final class SerialVault {
         return next;
     }
 
-    /** What to tell an operator about a failure of {@link #ask}. */
+    /** Describes a failure of {@link #ask} for the operator. */
     static String reason(Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;

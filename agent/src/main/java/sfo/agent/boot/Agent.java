@@ -103,7 +103,10 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         hellos = new HelloWatch(settings.peers(), helloClient);
     }
 
-    /** The agent works without this second path, so a storage network that is down does not keep it from starting. */
+    /**
+     * Opens the hello port on the storage network. This second path is optional, so a storage network that is down does
+     * not keep it from starting.
+     */
     private Optional<HelloServer> listenOnStorageNetwork(SSLContext tls) {
         if (settings.mirrorAddress().equals(settings.endpoint().host())) {
             return Optional.empty();

@@ -32,7 +32,7 @@ final class JoinPart implements Part {
         }
     }
 
-    /** Empty unless this appliance issues tokens. */
+    /** The join service; empty unless this appliance issues tokens. */
     Optional<JoinService> service() {
         return service;
     }
@@ -44,7 +44,7 @@ final class JoinPart implements Part {
 
     @Override
     public void start(ActorContext<?> context, AgentContext agent) {
-        // It has no actors.
+        // This part has no actors.
     }
 
     @Override

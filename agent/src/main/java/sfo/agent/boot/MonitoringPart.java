@@ -85,7 +85,7 @@ final class MonitoringPart implements Part {
         return List.of(sync.endpoint());
     }
 
-    /** The groups need their agent more than a dashboard, so a failure here does not stop the start. */
+    /** Starts the HTTP server. A failure does not stop the agent, which the groups need even without a dashboard. */
     private void listen(Monitoring.Http http, Routes routes) {
         String address = http.listen().getHostString() + ":" + http.listen().getPort();
         try {
@@ -100,7 +100,7 @@ final class MonitoringPart implements Part {
 
     @Override
     public void start(ActorContext<?> context, AgentContext agent) {
-        // It has no actors.
+        // This part has no actors.
     }
 
     @Override

@@ -67,7 +67,7 @@ final class RemoteDashboard implements AutoCloseable {
             }
         } catch (CertificateRefused e) {
             if (Files.exists(certificate.files().certificate())) {
-                // In an outage of the issuer, an old certificate is better than no dashboard.
+                // Keep the old certificate while the issuer is down, so that the dashboard stays available.
                 listen(http);
             }
             throw new IOException(

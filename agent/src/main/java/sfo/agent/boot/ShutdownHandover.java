@@ -31,7 +31,7 @@ import sfo.protocol.model.GroupDefinition;
 final class ShutdownHandover implements Part {
     private static final Logger LOG = LoggerFactory.getLogger(ShutdownHandover.class);
     private static final Requests.Operator OPERATOR = new Requests.Operator(0, "system shutdown", "");
-    /** For all groups together. It leaves most of the unit's stop timeout for unmounting. */
+    /** The time limit for moving all groups. It leaves most of the unit's stop timeout for unmounting. */
     private static final Duration LIMIT = Duration.ofSeconds(90);
 
     private final Host host;
@@ -50,7 +50,7 @@ final class ShutdownHandover implements Part {
 
     @Override
     public void start(ActorContext<?> context, AgentContext opened) {
-        // It has no actors.
+        // This part has no actors.
     }
 
     @Override

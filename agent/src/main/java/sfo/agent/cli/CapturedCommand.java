@@ -14,7 +14,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 
 /**
- * A command that has run for another user interface, which is responsible for its arguments.
+ * The result of a command run for another user interface. The caller must validate the arguments.
  *
  * @param output what a terminal would have shown
  */

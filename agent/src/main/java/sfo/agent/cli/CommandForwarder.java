@@ -43,7 +43,7 @@ public final class CommandForwarder {
     private final Session session;
     private final String appliance;
 
-    /** The texts in which a file must be named for it to be sent: the arguments, and the group file. */
+    /** The arguments and the group file's text. A requested file is sent only if one of them names it. */
     private final List<String> mentions;
 
     private long received;
@@ -56,7 +56,7 @@ public final class CommandForwarder {
         this.mentions = new ArrayList<>(arguments);
     }
 
-    /** As {@link CommandRunner#run}. */
+    /** Has the same contract as {@link CommandRunner#run}. */
     public static int run(
             List<String> arguments, Console console, Supplier<Operations> operations, int uid, String user) {
         Session session = new Session(console, operations, uid, user, Clock.systemUTC());
@@ -110,7 +110,7 @@ public final class CommandForwarder {
                 }
             }
         } finally {
-            // Without this request, the other agent forgets the command a little later.
+            // Best effort: if this request is lost, the other agent discards the command after a timeout.
             var unused = post(Optional.empty(), true);
         }
     }
@@ -161,7 +161,7 @@ public final class CommandForwarder {
         return Optional.empty();
     }
 
-    /** The command reports a file that is not sent as missing. */
+    /** Answers the other agent's request for a file. If the file is withheld, the command reports it as missing. */
     private ForwardedCommand.Reply file(Path path) {
         try {
             if (!isMentioned(path)

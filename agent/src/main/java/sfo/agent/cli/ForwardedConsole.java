@@ -30,10 +30,10 @@ import sfo.protocol.peer.ForwardedCommand.Reply;
 final class ForwardedConsole implements Console {
     private static final Logger LOG = LoggerFactory.getLogger(ForwardedConsole.class);
 
-    /** Short, because a request occupies one of the hello port's few threads meanwhile. */
+    /** The longest wait for events. It is short because each request occupies one of the hello port's few threads. */
     private static final Duration POLL = Duration.ofMillis(300);
 
-    /** The caller sends nothing while its operator thinks about a question, which may take ten minutes. */
+    /** How long the caller may be silent. It sends nothing during a prompt, which may stay open for ten minutes. */
     private static final Duration SILENCE = Duration.ofMinutes(11);
 
     final ForwardedCommand.Start start;
@@ -59,7 +59,9 @@ final class ForwardedConsole implements Console {
         return first;
     }
 
-    /** Takes the caller's progress, and returns the events that it lacks. Waits briefly if there are none. */
+    /**
+     * Records the caller's progress, and returns the events that it has not received. Waits briefly if there are none.
+     */
     synchronized List<Event> exchange(long count, Optional<Reply> answer) {
         silence = Call.within(SILENCE);
         if (count > received && count - received <= events.size()) {
@@ -144,7 +146,7 @@ final class ForwardedConsole implements Console {
                         Objects.requireNonNull(copy.getParent()),
                         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
                 Files.write(copy, Base64.getDecoder().decode(file.text().get()));
-                // A secret that others can read is refused here, as it would be there.
+                // Copy the permissions, so that a secret file that other users can read is still refused.
                 Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString(file.permissions()));
             }
             return copy;

@@ -119,7 +119,9 @@ final class ForwardingRoute {
         return onlyVolume ? group.volume(first).isPresent() : first.split("/", -1)[0].equals(group.name());
     }
 
-    /** Empty unless exactly one group matches, and this appliance is one of its members. */
+    /**
+     * The active appliance of the matching group; empty unless exactly one matches and this appliance is its member.
+     */
     private static Optional<String> active(Predicate<GroupDefinition> named, Views.StatusView status) {
         List<Views.GroupView> groups = status.groups().stream()
                 .filter(view -> named.test(view.definition()))

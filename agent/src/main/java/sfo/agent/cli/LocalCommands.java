@@ -35,7 +35,7 @@ public final class LocalCommands implements Console {
         return true;
     }
 
-    /** The launcher sets the property. */
+    /** Reads the system property in which the launcher reports whether there is a terminal. */
     @Override
     public boolean canAsk() {
         return System.getProperty("sfo.terminal", "").startsWith("in");

@@ -14,7 +14,7 @@ import sfo.protocol.peer.RemoteCommand;
 
 /** Runs a command for {@code sfo switch group}. The agent that runs it decides what is allowed, not the caller. */
 public final class ReadOnlyCommands {
-    /** These change nothing, end by themselves, and have no argument that names a file. */
+    /** The allowed commands. They change nothing, end by themselves, and have no argument that names a file. */
     static final List<String> ALLOWED = List.of(
             "status",
             "members",

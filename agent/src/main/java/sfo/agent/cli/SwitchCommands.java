@@ -126,7 +126,7 @@ final class SwitchCommands extends CommandGroup {
                     output.err());
         }
 
-        /** Empty if the text is not JSON; it is then passed on as text. */
+        /** Parses the text as JSON. Returns empty if it is not JSON, and the caller then passes it on as text. */
         private static Optional<JsonNode> parsed(String text) {
             try {
                 return Optional.of(Json.read(text, JsonNode.class)).filter(JsonNode::isContainerNode);

@@ -43,7 +43,7 @@ final class Connection {
     private final CompletableFuture<Void> gone = new CompletableFuture<>();
     private final long accepted = System.nanoTime();
 
-    // the rest is shared by both threads and guarded by this
+    // The remaining fields are shared by both threads, and guarded by this object's monitor.
     private final Deque<ByteBuffer> waiting = new ArrayDeque<>();
     private int waitingBytes;
     private long progress;
@@ -71,7 +71,7 @@ final class Connection {
         this.key = channel.register(selector, SelectionKey.OP_READ, this);
     }
 
-    /** On the selector's thread. */
+    /** Reads and writes what the channel is ready for. Runs on the selector thread. */
     void ready() {
         try {
             if (key.isWritable()) {
@@ -162,7 +162,7 @@ final class Connection {
         refuse(why);
     }
 
-    /** On the command's own thread. */
+    /** Runs the request on the command's thread. */
     void carryOut(Frame sent, Supplier<Operations> operations) {
         try {
             end(CommandForwarder.run(

@@ -68,7 +68,7 @@ public final class ControlPart implements Part {
         }
     }
 
-    /** The socket opens before the actors have started, and a command that arrives in between waits for them. */
+    /** Makes a command wait for the actors, because the socket opens before they have started. */
     private static Supplier<Operations> patient(Supplier<Operations> supplier) {
         long deadline = System.nanoTime() + START.toNanos();
         return () -> {

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import sfo.agent.lab.Lab;
 import sfo.agent.lab.Sfo;
 
-/** The power switches of the interactive demo. Each returns when the next obvious command can succeed. */
+/** The power switches of the interactive demo. Each method returns when the pair is ready for the next command. */
 final class DemoPair {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final Duration START = Duration.ofMinutes(3);
@@ -23,7 +23,7 @@ final class DemoPair {
     private final Consumer<String> say;
     private final NavigableSet<String> powered = new TreeSet<>(Lab.APPLIANCES);
 
-    /** @param lab both of its appliances are running */
+    /** @param lab a lab in which both appliances are running */
     DemoPair(Lab lab, Consumer<String> say) {
         this.lab = lab;
         this.sfo = new Sfo(lab);
@@ -88,7 +88,7 @@ final class DemoPair {
                 + (away ? " Next: undo" : ""));
     }
 
-    /** Powers on what is off if nothing serves the group, and waits until it is served. */
+    /** If no appliance serves the group, powers on those that are off and waits until the group is served. */
     void restoreService() throws IOException {
         if (active().isPresent()) {
             return;

@@ -11,7 +11,7 @@ import sfo.ops.exec.Exec;
 
 /** Prepares this machine for the demo in namespaces. Packages are installed only with the user's consent. */
 final class DemoSetup {
-    /** The machine and the user, as far as the setup depends on them. */
+    /** The setup's interface to the machine and the user. */
     interface Environment {
         Optional<String> whyNoNamespaces();
 

@@ -73,7 +73,11 @@ public final class Machine {
         }
     }
 
-    /** Debian packages that a lab in namespaces needs and this machine lacks. @throws IOException if it has no dpkg */
+    /**
+     * The Debian packages that must still be installed for a lab in namespaces.
+     *
+     * @throws IOException if the machine has no dpkg
+     */
     public static List<String> missingPackages() throws IOException {
         try {
             return new Apt(EXEC, Path.of("/")).missing(PACKAGES);

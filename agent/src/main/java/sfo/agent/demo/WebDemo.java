@@ -19,7 +19,7 @@ import sfo.ops.exec.Exec;
 
 /** {@code sfo demo --web}: keeps the pair running, with its dashboards, and reads commands until the user quits. */
 final class WebDemo {
-    /** At this pace, the client's file lasts for nine hours. */
+    /** The interval between the client's writes. At this rate, its file is full after nine hours. */
     private static final Duration PACE = Duration.ofMillis(500);
 
     private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -38,7 +38,7 @@ final class WebDemo {
               quit             Check for lost writes, remove everything and exit
             """;
 
-    /** What the client found at the end. */
+    /** The result of the client's final verification. */
     record Result(
             String mode,
             @JsonProperty("acknowledged_writes") long acknowledgedWrites,

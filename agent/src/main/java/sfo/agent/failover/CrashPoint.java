@@ -1,8 +1,9 @@
 package sfo.agent.failover;
 
 /**
- * Where crash tests end the agent, as a power cut would: the system property {@code sfo.crash} names a point and a step,
- * {@code after-act:storage.mount.tank}, or {@code undo-after-act:…} for its inverse. Unset in production.
+ * Lets crash tests halt the agent at a chosen point, as a power cut would. The system property {@code sfo.crash} names
+ * a point and a step, {@code after-act:storage.mount.tank}, or {@code undo-after-act:…} for its inverse. Unset in
+ * production.
  */
 public enum CrashPoint {
     BEFORE_INTENT("before-intent"),

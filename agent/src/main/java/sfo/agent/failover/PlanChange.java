@@ -36,12 +36,12 @@ final class PlanChange {
     }
 
     /**
-     * Restores the previous plan after the error {@code why}. It removes the added resources even if a previous one cannot
-     * be restored, because no later release knows them.
+     * Restores the previous plan after the error {@code why}. It removes the added resources even if a previous one
+     * cannot be restored, because nothing would stop them when the group is released.
      */
     static CompletionStage<AdjustResult> back(
             StepRunner runner, String saga, SagaState state, SagaEvent.AdjustIntended intent, String why) {
-        // A router that is down may have failed the change, and must not fail its rollback.
+        // An unreachable router may have caused the change to fail. It must not make the rollback fail too.
         return apply(
                         runner,
                         saga,

@@ -30,7 +30,7 @@ public final class StartPreflight {
 
     private StartPreflight() {}
 
-    /** What would keep this standby from starting the group. Blocks. */
+    /** Returns the problems that would prevent this standby from starting the group. Blocks. */
     public static List<Reason> ofReceiver(Host host, GroupDefinition group, String self, Call call)
             throws HostException {
         // The survey lists the missing tools.
@@ -40,9 +40,10 @@ public final class StartPreflight {
     }
 
     /**
-     * What would keep the active appliance from releasing the group, or any appliance from starting it afterwards.
+     * Finds the problems that would prevent the active appliance from releasing the group, or any appliance from
+     * starting it afterwards.
      *
-     * @param failing whether the group has a fault. It then has nothing to lose, and its volumes may hang.
+     * @param failing whether the group already has a fault, so that a handover risks nothing and its volumes may hang
      */
     public static CompletionStage<List<Reason>> ofGiver(
             StepRunner runner, GroupDefinition group, String self, boolean failing) {
@@ -55,7 +56,7 @@ public final class StartPreflight {
         });
     }
 
-    /** The giver must open its backings again, as the replica or for a rollback. */
+    /** Checks that the active appliance could reopen its backings, as a replica or for a rollback. */
     private static List<Reason> afterStop(Host host, GroupDefinition group, String self, Call call)
             throws HostException {
         List<Reason> found = new ArrayList<>(host.startChecks().afterStop(resources(host, group, self), call));
@@ -69,10 +70,10 @@ public final class StartPreflight {
         return found;
     }
 
-    /** What would fail a change that may restart these running resources, and then its rollback too. */
+    /** Finds the problems that would prevent these running resources from restarting, in a change or its rollback. */
     public static CompletionStage<List<Reason>> ofChange(StepRunner runner, List<Resource> changed, String self) {
         StartChecks checks = runner.host().startChecks();
-        // A change is how a broken share or LUN is removed, so those do not refuse it.
+        // A broken share or LUN must not block a change, because a change is the only way to remove it.
         return changed.isEmpty()
                 ? CompletableFuture.completedFuture(List.of())
                 : bounded(

@@ -313,7 +313,7 @@ public final class StepRunner implements AutoCloseable {
         return mine.whenComplete((done, error) -> lastAsked.remove(key, mine));
     }
 
-    @SuppressWarnings("unchecked") // keyed by its own kind
+    @SuppressWarnings("unchecked") // each adapter is registered for its kind
     private Adapter<Resource> adapter(Resource resource) {
         Adapter<?> adapter = adapters.get(resource.getClass());
         if (adapter == null) {

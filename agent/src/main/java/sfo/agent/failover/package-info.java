@@ -1,4 +1,4 @@
-/** The saga and the step runner: carry a plan out, forward or back. */
+/** The saga and the step runner, which apply and revert plans. */
 @NullMarked
 package sfo.agent.failover;
 

@@ -59,7 +59,7 @@ final class Assessor {
     /** The timeout of a network probe. A longer wait would gain little, because TCP retransmits only after a second. */
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(300);
 
-    /** For one inspection of this host. A host that is merely busy must not refuse a failover. */
+    /** The timeout for inspecting this host. It is long, so that a busy host does not refuse a failover. */
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(15);
 
     /** The timeout of account lookups. It is short because the directory service may have failed with the peer. */
@@ -312,7 +312,7 @@ final class Assessor {
                                 .isEmpty());
     }
 
-    /** The same as {@link #prove}, and a failover that starts now or very soon can use its answers. */
+    /** Like {@link #prove}, but keeps the result for a failover that starts shortly afterwards. */
     CompletionStage<DossierView> watch(
             GroupDefinition group,
             String from,

@@ -99,9 +99,9 @@ final class EffectRunner {
     private final AtomicReference<MemberEffect.@Nullable PassUntil> renewal = new AtomicReference<>();
 
     /**
-     * @param memory what the member knows at this moment; asked on any thread
-     * @param comesIn takes an input for the member, on any thread
-     * @param timer delivers an input later, replacing the timer of an equal one
+     * @param memory supplies the member's current in-memory state; called on any thread
+     * @param comesIn delivers an input to the member; called on any thread
+     * @param timer schedules an input, replacing any timer for an equal input
      */
     EffectRunner(
             Member me,
@@ -213,7 +213,7 @@ final class EffectRunner {
                         a.offer(), error == null ? targets : List.of(), error == null ? "" : message(error))));
     }
 
-    /** Only a mirror that stopped cleanly has left both replicas equal (I4). */
+    /** Throws unless the mirror stopped cleanly, because only that leaves both replicas equal (I4). */
     private void needEqual(Volume volume, Claim offer) throws HostException {
         MirrorState is = around.host().mirror().state(me.group(), volume, Call.within(LIMIT));
         if (is.sync() != MirrorState.Sync.CLEAN && !is.claim().equals(offer)) {
@@ -250,7 +250,7 @@ final class EffectRunner {
                 });
     }
 
-    /** A late renewal is safe: the lease then ends at its earlier time. */
+    /** Renews the lease. A delay is safe, because the previous expiry stays in force until then. */
     private void passUntil(MemberEffect.PassUntil a) {
         renewal.set(a);
         around.runner()

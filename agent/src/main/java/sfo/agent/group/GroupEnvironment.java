@@ -74,7 +74,7 @@ public record GroupEnvironment(
         void down(String appliance);
     }
 
-    /** The config backups that this appliance keeps of others, and makes of itself. */
+    /** Access to the config backups of this appliance and its peers. */
     public interface BackupSource {
         /** The newest good inventory of {@code appliance}, or why there is none. */
         CompletionStage<Newest> newestGood(String appliance, String group);

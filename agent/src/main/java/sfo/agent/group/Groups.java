@@ -55,7 +55,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     /** The time limit for listing the storage of this appliance. */
     public static final Duration STORAGE_SCAN = Duration.ofSeconds(2);
 
-    /** Its name below {@code /user/agent}. */
+    /** The actor's name below {@code /user/agent}. */
     public static final String NAME = "groups";
 
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(5);
@@ -78,7 +78,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     /** The names of all groups. */
     public record Names(Consumer<List<String>> reply) {}
 
-    /** Asks a peer, or this appliance itself, what it offers. A peer may never answer. */
+    /** Requests the survey of a peer or of this appliance. A peer may never answer. */
     public record Survey(
             String appliance, boolean storage, Optional<GroupDefinition> group, CompletableFuture<SurveyView> reply) {}
 
@@ -233,7 +233,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
             lookUpAccounts();
         }
         services.tell(new Services.Serving(c.group(), c.definition()));
-        // A standby holds nothing, but needs the group's addresses for its gate, and its users.
+        // A standby owns no resources, but its lease gate needs the group's addresses, and it must create the users.
         CompletableFuture<GroupViews.Known> shown = new CompletableFuture<>();
         var unused = shown.thenAccept(view -> self.tell(new Changed(c.group(), view.state())));
         member(c.group()).tell(new GroupMember.Show(shown));

@@ -60,7 +60,10 @@ public final class GroupsPart implements Part {
         host.whenServerEnds(this::serverEnded);
     }
 
-    /** During a restart of the actor system the event is dropped. The new actors check the servers when they start. */
+    /**
+     * Reports a server's exit to its group. During a restart of the actor system the event is dropped. The new actors
+     * check the servers when they start.
+     */
     private void serverEnded(String group) {
         ActorRef<Object> registry = groups;
         if (registry != null && claims.containsKey(group)) {

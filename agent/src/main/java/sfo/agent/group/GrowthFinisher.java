@@ -36,9 +36,12 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
     private static final Duration RETRY = Duration.ofSeconds(2);
     /** The retry interval after the same error has occurred twice. */
     private static final Duration SLOW_RETRY = Duration.ofSeconds(10);
-    /** Growing a file system of many terabytes takes minutes. */
+    /** The time limit for growing a file system, which takes minutes at many terabytes. */
     private static final Duration LIMIT = Duration.ofHours(1);
-    /** Longer than a replica accepts a request and then waits for its primary, so a late request cannot mislead it. */
+    /**
+     * The timeout for the replica's answer. It exceeds the time in which a replica accepts a request and waits for its
+     * primary, so a late request cannot mislead the replica.
+     */
     private static final Duration ANSWER = Duration.ofSeconds(16);
 
     sealed interface Command {}
@@ -162,7 +165,7 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
         return around.host().mirror().growth();
     }
 
-    /** Used on a thread for blocking work. */
+    /** Sends requests to the peer's replica. Its methods block. */
     private final class PeerReplica implements Growth.Replica {
         private final Assignment assignment;
         private final Volume volume;

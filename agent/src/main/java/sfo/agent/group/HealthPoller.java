@@ -31,7 +31,7 @@ final class HealthPoller {
         }
     }
 
-    /** Ends after the result has been reported. */
+    /** Probes now. The stage completes after the result has been reported. */
     CompletionStage<List<Fault>> probeNow(MemberEffect.CheckHealth request) {
         running = running.handle((faults, error) -> request).thenCompose(next -> start(next, true));
         return report(request, running);

@@ -33,7 +33,7 @@ import sfo.protocol.model.Volume;
 
 /** Collects this appliance's problems with a group, for {@code sfo check} on any member. */
 final class HostFindings {
-    /** Shorter than the time for which a survey is awaited. */
+    /** The time limit, which must be shorter than the timeout of a survey. */
     private static final Duration LIMIT = Duration.ofMillis(2_500);
 
     private final GroupEnvironment around;

@@ -32,7 +32,7 @@ final class MirrorTasks {
 
     private final GroupEnvironment around;
 
-    /** By target, the replica's answer for which a {@link MirrorTask.Connect} waits. */
+    /** The answers that {@link MirrorTask.Connect} tasks await from their replicas, by target. */
     private final Map<Target, CompletableFuture<Optional<String>>> begun = new ConcurrentHashMap<>();
 
     MirrorTasks(GroupEnvironment around) {

@@ -125,7 +125,7 @@ final class ReplicaComparer {
                 + (restless == 0 ? "" : ", except for " + restless + " that kept changing");
     }
 
-    /** The engine repairs the replica by making its link again. */
+    /** Uses the engine's own verification. The engine repairs any differences by reconnecting. */
     private String verify(
             Comparison.OnlineVerification verification, String group, Volume volume, String other, GoOn goOn)
             throws HostException {
@@ -145,7 +145,10 @@ final class ReplicaComparer {
                 + "; check both disks";
     }
 
-    /** Rereads and removes each mismatching piece until it has a verdict. Returns how many never stopped changing. */
+    /**
+     * Rereads each mismatching piece until the result is conclusive, and then removes it from the list. Returns the
+     * number of pieces that never stopped changing.
+     */
     private long settle(
             String other,
             GroupDefinition group,

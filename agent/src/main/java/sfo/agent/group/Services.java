@@ -50,7 +50,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
     /** The definition that this appliance now serves; empty if it does not serve the group. */
     record Serving(String group, Optional<GroupDefinition> definition) implements Command {}
 
-    /** Answered when that run has ended. */
+    /** Runs a service now, and replies when the run has ended. */
     public record RunNow(String group, String name, CompletableFuture<Answer> reply) implements Command {}
 
     /** @param wrong the services' problems, by group */

@@ -134,7 +134,7 @@ public final class ApplianceSetup implements AutoCloseable {
         }
     }
 
-    /** The peers keep the addresses, so a typing error must be found first. */
+    /** Checks the addresses before the peers store them, while a typo is still easy to correct. */
     private static void checkAddresses(Settings settings) throws JoinRefused {
         Settings.Endpoint at = settings.endpoint();
         bind(at.host(), at.port());

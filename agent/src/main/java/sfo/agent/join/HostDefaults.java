@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.protocol.model.Cidr;
 
-/** What the host suggests for a new appliance. Each value is "" if there is no clear choice. */
+/** Default settings for a new appliance, derived from the host. Each value is "" if there is no clear choice. */
 public final class HostDefaults {
     private static final Logger log = LoggerFactory.getLogger(HostDefaults.class);
 

@@ -7,7 +7,7 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Invalid;
 
 /**
- * What an operator carries to a new appliance: {@code sfo1-SECRET-PIN@HOST:PORT}.
+ * The token with which a new appliance joins: {@code sfo1-SECRET-PIN@HOST:PORT}.
  *
  * @param secret 128 random bits that prove the right to join
  * @param pin the SHA-256 fingerprint of the CA's certificate
@@ -15,7 +15,7 @@ import sfo.protocol.model.Invalid;
 public record JoinToken(String secret, String pin, String host, int port) {
     private static final Pattern FORM = Pattern.compile("sfo1-([0-9a-f]{32})-([0-9a-f]{64})@(\\S+):(\\d{1,5})");
 
-    /** A token as it is shown, once. */
+    /** A newly issued token. Its text is shown only once. */
     public record Issued(String token, Instant expires) {}
 
     /** @throws Invalid without repeating the text, which may be a secret */

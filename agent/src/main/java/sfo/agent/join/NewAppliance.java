@@ -12,7 +12,7 @@ import sfo.protocol.model.Engine;
 import sfo.protocol.peer.Introduction;
 
 /**
- * What an operator chose for a new appliance.
+ * The operator's choices for a new appliance.
  *
  * @param directory where its settings and keys go
  * @param paths other settings that are paths, by key

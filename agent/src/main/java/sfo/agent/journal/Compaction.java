@@ -14,7 +14,7 @@ import org.iq80.leveldb.WriteOptions;
  * of an entity is atomic and durable.
  */
 final class Compaction {
-    /** Fewer obsolete events than this are left alone. */
+    /** The minimum number of obsolete events for a compaction. */
     static final int THRESHOLD = 50;
 
     private Compaction() {}

@@ -189,7 +189,7 @@ public final class Journal {
         }
     }
 
-    /** Rarely needed, because the running agent compacts its journal. */
+    /** Compacts the journal at startup. This is rarely needed, because the running agent compacts it too. */
     private void compact() {
         if (edits < Compaction.THRESHOLD * 4) {
             return;

@@ -88,7 +88,7 @@ final class JournalEntry {
         return gzip ? new GZIPInputStream(payload.newInput(), 1 << 13) : payload.newInput();
     }
 
-    /** The stored form of another event in the place of {@code template}. */
+    /** Serializes {@code event} so that it can replace {@code template} in the journal. */
     static byte[] replacing(PersistentMessage template, StoredEvent event) {
         return template.toBuilder()
                 .setPayload(template.getPayload().toBuilder()

@@ -19,7 +19,7 @@ import sfo.protocol.events.StoredEvent;
  * Every edit of a group stores both in full.
  */
 final class Obsolete {
-    /** A repair can lose the newest events, and then falls back on these. */
+    /** The number of recent definitions to keep, as a fallback if a repair loses the newest events. */
     private static final int KEPT_DEFINITIONS = 3;
 
     /** An event, or an earlier placeholder, that covers the ordinals from {@code first} to {@code last}. */
@@ -124,7 +124,7 @@ final class Obsolete {
         return found.size();
     }
 
-    /** What can be replaced, with the earlier placeholders, in order. */
+    /** The spans that can be replaced, including earlier placeholders, in order. */
     List<Span> spans() {
         return Stream.concat(found.stream(), placeholders.stream())
                 .sorted((a, b) -> Arrays.compareUnsigned(a.key, b.key))

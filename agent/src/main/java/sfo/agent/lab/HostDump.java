@@ -83,7 +83,9 @@ public final class HostDump {
         return dump;
     }
 
-    /** Also checks /tmp, which other programs use even if this JVM has another temporary directory. */
+    /**
+     * Whether the mount is another program's temporary one. Also checks /tmp, even if this JVM uses another directory.
+     */
     private static boolean isPassing(String mount) {
         return mount.startsWith("/tmp/") || mount.startsWith(System.getProperty("java.io.tmpdir") + "/");
     }
@@ -113,7 +115,10 @@ public final class HostDump {
                 .toList();
     }
 
-    /** True for daemons. The agent entered the namespace from outside, so its parent is not visible. */
+    /**
+     * Whether the process is a daemon. The agent is not: it entered the namespace from outside, so its parent is not
+     * visible.
+     */
     private static boolean isBelowInit(int process, Map<Integer, Running> all) {
         int above = process;
         while (above > 1 && all.containsKey(above)) {

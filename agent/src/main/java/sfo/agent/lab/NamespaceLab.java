@@ -97,7 +97,10 @@ public final class NamespaceLab implements WebLab {
         }
     }
 
-    /** Unique to each appliance and lab, because loop devices are global and are identified only by their backing file's path. */
+    /**
+     * The appliance's run directory. It is unique to each appliance and lab, because loop devices are global and are
+     * identified only by their backing file's path.
+     */
     private Path run(String appliance) {
         String lab = String.valueOf(folder.path().getFileName());
         return Path.of("/run", "sfo-" + lab.substring(Math.max(0, lab.length() - 6)) + "-" + appliance);
@@ -317,7 +320,7 @@ public final class NamespaceLab implements WebLab {
         return client;
     }
 
-    /** The command line that runs a program on the switch. What it starts ends with the lab. */
+    /** The command line that runs a program on the switch. The program is killed when the lab closes. */
     public List<String> atSwitch(List<String> argv) {
         return network.inside(argv);
     }

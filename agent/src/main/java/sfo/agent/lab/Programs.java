@@ -16,7 +16,7 @@ public final class Programs {
     public static final String TETHERED_AGENT = "sfo.agent.demo.Tethered";
     public static final String CLIENT = "sfo.protocol.control.Client";
 
-    /** In the launcher's order. */
+    /** The product's modules, in the order of the launcher's class path. */
     private static final List<String> MODULES = List.of("agent", "protocol", "config", "ops-adapters");
 
     private final Path options;
@@ -143,7 +143,7 @@ public final class Programs {
         return java(own, CLIENT, all);
     }
 
-    /** Its output goes to {@code log}; its standard input stays open until this process ends. */
+    /** Starts a program. Its output goes to {@code log}; its standard input stays open until this process ends. */
     public static Process start(List<String> argv, Map<String, String> environment, Path log) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(argv)
                 .redirectErrorStream(true)

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
 
-/** A lab that a person can watch in a browser, for hours if they like. */
+/** A long-running lab whose dashboards can be opened in a browser. */
 public interface WebLab extends Lab {
     int HTTP_PORT = 7802;
 

@@ -29,7 +29,10 @@ import sfo.protocol.peer.Relay;
  */
 public final class Detour {
     private static final Logger LOG = LoggerFactory.getLogger(Detour.class);
-    /** Longer than the heartbeat interval, and shorter than the silence after which a peer's heartbeat is forgotten. */
+    /**
+     * The silence after which the detour is used. It is longer than the heartbeat interval, and shorter than the
+     * silence after which a peer's heartbeat is forgotten.
+     */
     private static final long SILENCE = Duration.ofMillis(1_500).toNanos();
 
     private static final long RECENT = Timings.SILENT.toNanos();

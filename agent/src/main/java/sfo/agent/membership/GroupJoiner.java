@@ -53,7 +53,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
 
         HelloWatch hellos();
 
-        /** What this agent answers to a hello now. */
+        /** This agent's current reply to a hello. */
         Hello self();
 
         /** Sets the cluster that the hello endpoint reports. */

@@ -27,7 +27,7 @@ import sfo.config.load.Settings;
 import sfo.protocol.json.Json;
 import sfo.protocol.peer.Hello;
 
-/** Asks a peer's hello endpoint. Keeps connections, so that asking each second costs next to nothing. */
+/** The client of a peer's hello endpoint. It reuses connections, so polling every second is cheap. */
 public final class HelloClient implements AutoCloseable {
     private static final Duration ANSWER = Duration.ofSeconds(1);
     /**

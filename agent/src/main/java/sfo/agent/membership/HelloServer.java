@@ -35,7 +35,7 @@ import sfo.protocol.peer.Hello;
 public final class HelloServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(HelloServer.class);
     private static final int THREADS = 8;
-    /** The other threads stay free for hellos: a busy agent must never look dead. */
+    /** The most threads that other requests may occupy. The rest answer hellos, so a busy agent never appears dead. */
     private static final int REQUEST_THREADS = 4;
 
     static {

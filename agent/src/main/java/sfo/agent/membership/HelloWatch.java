@@ -26,10 +26,10 @@ public final class HelloWatch implements AutoCloseable {
 
     /** The interval between polls. */
     public enum Pace {
-        /** While searching for a cluster. */
+        /** The agent is searching for a cluster. */
         LOOKING(200),
         LISTENING(1_000),
-        /** While every peer is a reachable cluster member, whose heartbeats reveal changes sooner. */
+        /** Every peer is a reachable cluster member, so heartbeats reveal changes sooner than polling does. */
         TOGETHER(20_000);
 
         private final long millis;

@@ -22,7 +22,7 @@ public final class Introductions {
 
     private final PeerRegistry registry;
     private final HelloClient client;
-    /** By peer, the uid of the actor system that was last told. */
+    /** For each peer, the uid of its actor system at the last introduction. */
     private final Map<String, Long> told = new ConcurrentHashMap<>();
 
     public Introductions(PeerRegistry registry, HelloClient client) {

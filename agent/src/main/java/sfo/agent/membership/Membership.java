@@ -30,7 +30,7 @@ import sfo.config.load.Settings;
 import sfo.protocol.control.Views;
 import sfo.protocol.peer.Hello;
 
-/** The cluster's events as a view that can be read and watched. The view authorises nothing. */
+/** Provides the cluster's membership as a view that can be read and watched. The view never authorises an action. */
 public final class Membership extends AbstractBehavior<Membership.Command> {
     public sealed interface Command {}
 

@@ -74,7 +74,7 @@ public final class PeerRegistry {
                         () -> mismatches.remove(key));
     }
 
-    /** Where this appliance and its peers disagreed about addresses at their last introductions. */
+    /** The address mismatches found in the latest introductions with the peers. */
     public List<Reason> mismatches() {
         return List.copyOf(mismatches.values());
     }

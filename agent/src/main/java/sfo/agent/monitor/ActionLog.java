@@ -64,7 +64,7 @@ public final class ActionLog {
 
     private final Path file;
 
-    /** Newest first. */
+    /** The entries, newest first. */
     private volatile List<Entry> entries;
 
     public ActionLog(Path data) {
@@ -87,7 +87,7 @@ public final class ActionLog {
         }
     }
 
-    /** Empty while another action runs. */
+    /** Records the start of an action. Returns empty if another action is running. */
     public synchronized Optional<Entry> begin(
             String action, String group, String command, String operator, String reason) {
         if (entries.stream().anyMatch(entry -> entry.state().equals(RUNNING))) {
@@ -131,7 +131,7 @@ public final class ActionLog {
         return entries.stream().findFirst();
     }
 
-    /** As entries of {@code sfo history}. */
+    /** Returns the actions as entries of {@code sfo history}. */
     public List<Views.SagaView> history(Optional<String> group) {
         return entries.stream()
                 .filter(entry -> group.map(entry.group()::equals).orElse(true))

@@ -34,7 +34,7 @@ record AlertFile(Path file) {
         }
     }
 
-    /** A full disk must not stop alerts. */
+    /** Stores the alerts. A failure is not fatal, because a full disk must not stop alerts. */
     void write(List<ActiveAlert> active) {
         try {
             Durable.write(

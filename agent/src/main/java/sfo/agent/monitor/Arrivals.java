@@ -13,7 +13,10 @@ final class Arrivals {
     private final Map<String, Long> listedAt = new HashMap<>();
     private final Set<String> seenUp = new HashSet<>();
 
-    /** An appliance that is joining has not arrived: it is absent again if it forms a cluster that this agent must join. */
+    /**
+     * Records which members have connected. A joining member does not count yet, because it disappears again if it
+     * forms a cluster that this agent must join.
+     */
     void onObserved(List<Views.MemberView> members, List<String> down, long millis) {
         for (Views.MemberView member : members) {
             listedAt.putIfAbsent(member.appliance(), millis);

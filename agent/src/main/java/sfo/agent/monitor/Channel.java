@@ -3,7 +3,7 @@ package sfo.agent.monitor;
 import java.io.IOException;
 import java.time.Duration;
 
-/** One way to reach an administrator. */
+/** A channel that delivers alerts to an administrator. */
 interface Channel {
     Duration LIMIT = Duration.ofSeconds(10);
 
@@ -16,7 +16,7 @@ interface Channel {
         }
     }
 
-    /** For logs; without secrets. */
+    /** The channel's name for logs. It contains no secrets. */
     String name();
 
     /** Blocks until the receiver has accepted the message. */

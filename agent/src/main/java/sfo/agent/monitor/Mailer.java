@@ -17,7 +17,7 @@ import sfo.protocol.peer.SharedSettings;
 
 /** Sends each message as plain-text mail through an SMTP server. */
 record Mailer(Monitoring.Mail settings, String user, String password) implements Channel {
-    /** With the login of the settings, if they have one. */
+    /** Creates a mailer that uses the login in the settings, if there is one. */
     Mailer(Monitoring.Mail settings) {
         this(settings, "", "");
     }

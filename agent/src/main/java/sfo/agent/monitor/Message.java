@@ -6,7 +6,7 @@ import sfo.agent.rules.alert.Alert;
 import sfo.agent.rules.alert.Notice;
 
 /**
- * What a receiver gets. The fields are a public interface.
+ * An alert as it is sent to receivers. The fields are a public interface.
  *
  * @param id the same for each retry of one message
  * @param text everything in one string, which is the field that common chat services display

@@ -79,8 +79,8 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     }
 
     /**
-     * Uses the channels of the settings file and these. A channel that stays keeps its queue. Monitoring starts as soon
-     * as anything needs it.
+     * Sends alerts to the {@code shared} channels and those of the settings file. An unchanged channel keeps its queue.
+     * Monitoring starts as soon as anything needs it.
      *
      * @param source throws while the actor system is not running
      */
@@ -123,7 +123,7 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         return outbox;
     }
 
-    /** Empty before the first observation, and while the state cannot be determined. */
+    /** The latest observation; empty before the first observation, and while the state cannot be determined. */
     public Optional<Observation> latest() {
         return latest.filter(
                 seen -> millis() - observed < REFRESH.plus(LIMIT).plus(LIMIT).toMillis());

@@ -33,7 +33,10 @@ final class Outbox implements AutoCloseable {
         thread.start();
     }
 
-    /** Never waits for the receiver. Ends a pause between retries, because the new message may be urgent. */
+    /**
+     * Queues a message without waiting for the receiver. Ends a pause between retries, because the new message may be
+     * urgent.
+     */
     synchronized void add(Message message) {
         if (queue.size() == CAPACITY) {
             LOG.warn(

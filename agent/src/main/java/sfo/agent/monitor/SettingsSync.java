@@ -30,7 +30,7 @@ import sfo.protocol.peer.SharedSettings;
 public final class SettingsSync implements SharedSettingsOperations, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SettingsSync.class);
 
-    /** An appliance that was down, or has just joined, asks when it starts. The interval covers a partition. */
+    /** The interval between exchanges. They matter after a partition; a starting agent asks its peers at once. */
     private static final Duration INTERVAL = Duration.ofSeconds(60);
 
     private static final Duration FIRST = Duration.ofSeconds(3);
@@ -78,7 +78,7 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
                 this::exchangeOrLog, FIRST.toMillis(), INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** A witness is told the alert channels, and can change nothing. */
+    /** The endpoint for exchanges. A witness receives only the alert channels, and cannot change any setting. */
     public PeerEndpoint<SharedSettings> endpoint() {
         return new PeerEndpoint<>(
                 SharedSettings.PATH,
@@ -129,7 +129,10 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
         }
     }
 
-    /** One peer at a time, because each may then ask for a certificate, which takes a process on the issuer. */
+    /**
+     * Exchanges settings with one peer at a time. Each may then request a certificate, for which the issuer starts a
+     * process.
+     */
     private List<Outcome> exchange() {
         List<Outcome> outcomes = new ArrayList<>();
         for (Settings.Peer peer : settings().peers()) {

@@ -11,7 +11,10 @@ import sfo.config.load.WebhookAddress;
 
 /** Puts a message into the format of its receiver, so that nothing in it becomes markup, a link or a mention. */
 final class WebhookBodies {
-    /** Leaves room for the markup within Discord's 2,000 characters, the lowest limit of all receivers. */
+    /**
+     * The size limit of a message's text. It leaves room for the markup within Discord's 2,000 characters, the lowest
+     * limit of all receivers.
+     */
     private static final int MOST_BYTES = 1_900;
 
     private static final int MOST_TITLE_BYTES = 200;

@@ -10,7 +10,7 @@ public interface AlertOperations {
     /** @param error empty if the channel accepted the message */
     record Delivery(String channel, String error) {}
 
-    /** Empty if monitoring is not configured. */
+    /** The active alerts; empty if monitoring is not configured. */
     Optional<List<ActiveAlert>> active();
 
     /** Sends one message through each channel, without a retry. */

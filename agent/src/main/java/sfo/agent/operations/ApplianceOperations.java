@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import sfo.protocol.control.Views;
 
-/** What this appliance and its peers offer, and their state. */
+/** Reports the state and capabilities of this appliance and its peers. */
 public interface ApplianceOperations {
     CompletionStage<Views.StatusView> status();
 
-    /** What each named appliance offers; one that does not answer is missing from the list. */
+    /** Surveys the named appliances. Those that do not answer are omitted from the result. */
     default CompletionStage<List<Views.SurveyView>> survey(List<String> appliances) {
         return survey(appliances, false);
     }

@@ -22,7 +22,10 @@ public interface BackupOperations {
     /** The body is a list of {@link Views.BackupView}. */
     CompletionStage<Answer> listBackups();
 
-    /** Empty if the backups cannot be listed within half a second: a slow disk must not delay a status or an alert. */
+    /**
+     * Lists the backups, or returns empty if they cannot be listed within half a second: a slow disk must not delay a
+     * status or an alert.
+     */
     default CompletionStage<Optional<List<Views.BackupView>>> listPromptly() {
         return CompletableFuture.completedFuture(this)
                 .thenCompose(BackupOperations::listBackups)
@@ -33,10 +36,10 @@ public interface BackupOperations {
                 .completeOnTimeout(Optional.empty(), 500, TimeUnit.MILLISECONDS);
     }
 
-    /** The body is the {@link sfo.protocol.model.Inventory} in it. */
+    /** Reads a backup. The answer's body is its {@link sfo.protocol.model.Inventory}. */
     CompletionStage<Answer> backup(String appliance, long sequence);
 
-    /** The body is the text of the backup's file; by default of the newest good one. */
+    /** Exports a backup, by default the newest valid one. The answer's body is the text of its file. */
     CompletionStage<Answer> exportBackup(String appliance, OptionalLong sequence);
 
     /** Verifies an exported backup. The body is its {@link sfo.protocol.model.Inventory}. */
@@ -49,6 +52,6 @@ public interface BackupOperations {
     CompletionStage<Answer> recoverGroup(
             GroupDefinition backup, boolean dryRun, Requests.Operator by, Consumer<Progress> progress);
 
-    /** Reads and checks every kept backup again. */
+    /** Verifies every stored backup again. */
     CompletionStage<Answer> verifyBackups();
 }

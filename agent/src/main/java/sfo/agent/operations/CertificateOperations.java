@@ -17,7 +17,7 @@ public interface CertificateOperations {
 
     InUse show();
 
-    /** Has this appliance's certificate and its copy of the CA's signed again, and installs them. */
+    /** Renews and installs this appliance's certificate and its copy of the CA certificate. */
     CompletionStage<Answer> renew(Requests.Operator operator);
 
     /**

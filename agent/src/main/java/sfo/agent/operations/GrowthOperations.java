@@ -8,7 +8,7 @@ import sfo.protocol.control.Requests;
 
 /** Enlarges volumes and LUNs while they are served. */
 public interface GrowthOperations {
-    /** Ends when the file system has grown. With the current size, it only waits for an unfinished growth. */
+    /** Completes when the file system has grown. If the size is unchanged, it only waits for any unfinished growth. */
     CompletionStage<Answer> growVolume(
             String group, String volume, long bytes, boolean dryRun, Requests.Operator by, Consumer<Progress> progress);
 

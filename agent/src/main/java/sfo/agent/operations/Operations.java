@@ -3,8 +3,8 @@ package sfo.agent.operations;
 import sfo.config.load.Settings;
 
 /**
- * What a user interface can ask of the agent, by noun. No operation blocks. An unknown group or volume is an answer with exit
- * code 2 that lists the existing ones. A stage that fails with anything but invalid input is a defect.
+ * The agent's operations for user interfaces, grouped by subject. No operation blocks. An unknown group or volume is an
+ * answer with exit code 2 that lists the existing ones. A stage that fails with anything but invalid input is a defect.
  */
 public interface Operations {
     ApplianceOperations appliance();

@@ -14,7 +14,7 @@ public interface PackageOperations {
     }
 
     /**
-     * What an installation or removal would do.
+     * The planned effect of an installation or removal.
      *
      * @param packages the plugin's own packages that change
      * @param alsoInstalled other packages that apt would install or upgrade
@@ -32,6 +32,6 @@ public interface PackageOperations {
     /** Changes nothing. Unless it is a refusal, the answer's body is a {@link Change}. */
     CompletionStage<Answer> preview(Action action, String plugin);
 
-    /** Refused if the preview is no longer the same. */
+    /** Applies a confirmed change. Refuses it if a new preview differs from the confirmed one. */
     CompletionStage<Answer> apply(Change confirmed, Requests.Operator operator);
 }

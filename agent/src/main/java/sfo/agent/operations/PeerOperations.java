@@ -14,7 +14,7 @@ public interface PeerOperations {
         TOO_OLD
     }
 
-    /** Without an answer, the output's error text says why. */
+    /** A peer's reply. If the peer did not answer, the output's error text says why. */
     record Reply(String appliance, Outcome outcome, RemoteCommand.Output output) {}
 
     /** This appliance's name. */

@@ -8,12 +8,12 @@ import sfo.protocol.peer.SharedSettings;
 /** Changes the alert channels and the dashboard of all appliances. */
 public interface SharedSettingsOperations {
     /**
-     * @param url of the appliance's remote dashboard; empty if it has none
+     * @param url the URL of the appliance's remote dashboard; empty if it has none
      * @param problem why the settings are not in effect there; empty if they are
      */
     record Outcome(String appliance, String url, String problem) {}
 
-    /** @param appliances this one first */
+    /** @param appliances the outcome on each appliance, starting with this one */
     record Result(boolean changed, SharedSettings settings, List<Outcome> appliances) {}
 
     /** Each function is given the latest value that a reachable peer has. Fails with invalid input on a witness. */

@@ -1,4 +1,4 @@
-/** What a user interface can ask of the agent, as one interface for each noun. */
+/** The agent's operations for user interfaces, with one interface per subject, such as groups or volumes. */
 @NullMarked
 package sfo.agent.operations;
 

@@ -17,7 +17,7 @@ import sfo.protocol.control.Views;
 
 /** The services that an agent provides to its parts. All methods are thread-safe and non-blocking. */
 public interface AgentContext {
-    /** Its list of peers grows when an appliance joins. */
+    /** The agent's settings. Their list of peers grows when an appliance joins. */
     Settings settings();
 
     PeerRegistry peerRegistry();
@@ -38,7 +38,7 @@ public interface AgentContext {
     /** If that disk is full, frees the space that is reserved for a handover. Ends when {@link #diskFault} is current. */
     CompletionStage<Void> makeRoom();
 
-    /** What peers answered to hellos, and when anything was last heard of them. */
+    /** The peers' latest hello replies, and the time of each peer's last response. */
     HelloWatch hellos();
 
     /** The client for sending a hello immediately. */

@@ -54,7 +54,7 @@ public final class DataDirectory implements AutoCloseable {
     private static final int JOURNAL_FILES = 4;
     private static final long CHECK_INTERVAL_MILLIS = 1000;
     private static final long END_MILLIS = 2000;
-    /** Only one disk check in this many writes, because a write wakes the disk. */
+    /** A test write is made only once in this many disk checks, because it wakes the disk. */
     private static final int CHECKS_PER_WRITE = 5;
 
     /**

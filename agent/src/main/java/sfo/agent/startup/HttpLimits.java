@@ -9,7 +9,7 @@ public final class HttpLimits {
         // In seconds. A client that connects and then sends nothing must not keep a thread.
         System.setProperty("sun.net.httpserver.maxReqTime", "5");
         System.setProperty("sun.net.httpserver.maxRspTime", "20");
-        // How often those two are checked. Each check wakes a thread.
+        // The interval at which the two time limits are checked. Each check wakes a thread.
         System.setProperty("sun.net.httpserver.timerMillis", "5000");
         System.setProperty("sun.net.httpserver.maxReqHeaderSize", "16384");
         System.setProperty("sun.net.httpserver.maxReqHeaders", "64");

@@ -88,7 +88,7 @@ final class Logs {
         return text.length() <= MAX_BYTES ? text : fromNextLine(text.substring(text.length() - MAX_BYTES));
     }
 
-    /** A partial line could hold the end of a secret, which redaction would not recognise. */
+    /** Drops the first, partial line. It could hold the end of a secret, which redaction would not recognise. */
     private static String fromNextLine(String text) {
         int end = text.indexOf('\n');
         return TRUNCATED + (end < 0 ? "" : text.substring(end + 1));

@@ -16,10 +16,10 @@ import java.util.regex.Pattern;
 final class Redaction {
     static final String REMOVED = "[removed]";
 
-    /** Shorter values, such as "1" or "-v", occur everywhere by chance. */
+    /** The minimum length of a secret to redact. Shorter values, such as "1" or "-v", occur everywhere by chance. */
     private static final int SHORTEST = 6;
 
-    /** Group 1 is kept. */
+    /** Patterns that match secrets. The text of capture group 1 is kept, and the rest is redacted. */
     private static final List<Pattern> PATTERNS = List.of(
             Pattern.compile("(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----)[A-Za-z0-9+/=\\s|\\\\]*"),
             Pattern.compile("(sfo1-)[0-9a-f]{32}\\S*"),

@@ -24,7 +24,10 @@ import sfo.protocol.json.Json;
  * stays out until someone decides that it is no secret. The file itself is never copied: its comments may hold anything.
  */
 final class SettingsReport {
-    /** Other options may be credentials that the loader does not recognise, such as an SNMP community. */
+    /**
+     * The fence options that are safe to show. Others may be credentials that the loader does not recognise, such as an
+     * SNMP community.
+     */
     private static final Set<String> PUBLIC_FENCE_OPTIONS = Set.of(
             "ip",
             "ipaddr",

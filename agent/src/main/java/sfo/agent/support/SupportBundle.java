@@ -44,7 +44,7 @@ public final class SupportBundle {
     /** The time limit of one item. */
     public static final Duration ITEM_LIMIT = Duration.ofSeconds(15);
 
-    /** The limit of the whole bundle, in item limits. */
+    /** The time limit of the whole bundle, as a multiple of the limit for one item. */
     private static final int TOTAL_LIMIT = 4;
 
     private static final int PARALLEL_COMMANDS = 4;

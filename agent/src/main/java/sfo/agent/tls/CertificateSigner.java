@@ -44,7 +44,7 @@ public final class CertificateSigner {
         return renew(authorityKey, authority, appliance, publicKey).certificate();
     }
 
-    /** As {@link #sign}, and also extends the CA's certificate. Changes no file. */
+    /** Like {@link #sign}, but also extends the CA's certificate. Changes no file. */
     public static Renewed renew(Path authorityKey, Path authority, String appliance, String publicKey)
             throws HostException {
         return run(authorityKey, authority, List.of(appliance), publicKey);

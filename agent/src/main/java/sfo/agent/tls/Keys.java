@@ -199,8 +199,8 @@ public final class Keys {
     }
 
     /**
-     * With the same subject and key, it verifies everything that the previous certificate did. An intermediate CA's
-     * certificate is returned unchanged, because only its parent can extend it.
+     * Extends the CA's certificate. It keeps its subject and key, so it verifies everything that the previous
+     * certificate did. An intermediate CA's certificate is returned unchanged, because only its parent can extend it.
      */
     private static X509Certificate extended(Authority authority)
             throws CertIOException, GeneralSecurityException, OperatorCreationException {

@@ -56,7 +56,7 @@ final class Pem {
         }
     }
 
-    /** @param base64 of a certificate's DER encoding */
+    /** @param base64 the certificate's DER encoding in Base64 */
     static X509Certificate decode(String base64) throws IOException {
         try {
             return (X509Certificate) CertificateFactory.getInstance("X.509")

@@ -10,14 +10,14 @@ public final class Secrets {
 
     private Secrets() {}
 
-    /** 128 bits in hex. */
+    /** Returns a random 128-bit token in hexadecimal. */
     public static String newToken() {
         byte[] random = new byte[16];
         RANDOM.nextBytes(random);
         return HexFormat.of().formatHex(random);
     }
 
-    /** SHA-256 in hex. */
+    /** Returns the text's SHA-256 in hexadecimal. */
     public static String hash(String text) {
         return BackupParts.sha256(text);
     }

@@ -72,7 +72,8 @@ public final class Tls {
     }
 
     /**
-     * For the hello endpoint's server and client. Trusts any member certificate from our CA, regardless of the host.
+     * The TLS context for the hello endpoint's server and client. Trusts any member certificate from our CA, regardless
+     * of the host.
      */
     public static SSLContext context(Settings.Tls files) {
         return context(files, false);
@@ -106,7 +107,7 @@ public final class Tls {
         return context;
     }
 
-    /** For the join port, whose clients know only the CA's fingerprint. */
+    /** The TLS context for the join port, whose clients know only the CA's fingerprint. */
     public static SSLContext contextWithAuthority(Settings.Tls files) {
         return context(files, true);
     }

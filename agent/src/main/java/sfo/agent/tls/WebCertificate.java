@@ -39,7 +39,7 @@ public final class WebCertificate {
         files = new Monitoring.Identity(directory.resolve("dashboard.crt"), directory.resolve("dashboard.key"));
     }
 
-    /** In lower case. */
+    /** The dashboard's host names, in lower case. */
     public static List<String> hostNames(String appliance, String domain) {
         return Stream.of(
                         appliance, domain.isEmpty() ? appliance : appliance + "." + Names.appliance("--domain", domain))

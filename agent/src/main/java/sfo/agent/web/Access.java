@@ -13,7 +13,10 @@ record Access(List<String> names) {
     private static final Pattern HOST = Pattern.compile("(\\[[0-9a-f:.]+]|[a-z0-9_.-]+)(:\\d{1,5})?");
     private static final Pattern ADDRESS = Pattern.compile("\\[.*|\\d{1,3}(\\.\\d{1,3}){3}");
 
-    /** A foreign site can point its own name at this server (DNS rebinding), but it cannot do that with an address. */
+    /**
+     * Checks the Host header. A foreign site can point its own name at this server (DNS rebinding), but it cannot do
+     * that with an address.
+     */
     boolean allowsHost(List<String> headers) {
         Matcher host = HOST.matcher(headers.size() == 1 ? headers.get(0).toLowerCase(Locale.ROOT) : "");
         return host.matches()

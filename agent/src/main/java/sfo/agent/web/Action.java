@@ -7,11 +7,11 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 
 /**
- * What the dashboard asks for. Only these fields reach the command line, so no request can add an option such as
- * {@code --override} or {@code --accept-loss}.
+ * An action requested from the dashboard. Only these fields reach the command line, so no request can add an option
+ * such as {@code --override} or {@code --accept-loss}.
  *
- * @param hash of the plan that the operator has confirmed; not needed to obtain the plan, like the reason
- * @param width of the plan's text in columns; 0 for the default
+ * @param hash the hash of the plan that the operator confirmed; like the reason, it is needed only to run the action
+ * @param width the width of the plan's text in columns; 0 for the default
  */
 record Action(
         @Nullable String action,
@@ -41,7 +41,7 @@ record Action(
         };
     }
 
-    /** Empty if the action has no group. */
+    /** The action's group; empty if it has none. */
     String groupOrNone() {
         return text(action).contains("-") ? "" : groupName();
     }

@@ -27,7 +27,7 @@ import sfo.protocol.model.Reason;
 public final class Actions {
     private static final Logger LOG = LoggerFactory.getLogger(Actions.class);
 
-    /** The HTTP server allows 20 s for a response. */
+    /** The time limit for a plan, within the HTTP server's limit of 20 s for a response. */
     private static final Duration PLAN_LIMIT = Duration.ofSeconds(17);
 
     private static final int HASH_LENGTH = 12;
@@ -51,7 +51,7 @@ public final class Actions {
         this.log = log;
     }
 
-    /** @param hash of the operator token; empty to turn actions off */
+    /** @param hash the hash of the operator token; empty to turn actions off */
     public void useToken(String hash) {
         operatorToken = hash;
     }

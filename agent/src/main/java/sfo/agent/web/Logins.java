@@ -19,7 +19,7 @@ final class Logins {
     enum Verdict {
         ACCEPTED,
         REJECTED,
-        /** The token was not looked at. */
+        /** The client is rate-limited, so its token was not checked. */
         LIMITED
     }
 

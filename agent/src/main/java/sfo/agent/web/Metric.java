@@ -46,7 +46,7 @@ enum Metric {
     CERTIFICATE_EXPIRY_TIMESTAMP_SECONDS("When the certificate expires", "certificate");
 
     private final String help;
-    /** Separated by commas, because the fields of an enum must be of immutable types. */
+    /** The label names, separated by commas, because the fields of an enum must be of immutable types. */
     private final String labels;
 
     Metric(String help, String... labels) {

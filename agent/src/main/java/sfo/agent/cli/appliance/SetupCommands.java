@@ -112,7 +112,7 @@ final class SetupCommands {
         @Option(names = "--no-start", description = "Do not enable and start sfo-agent.service.")
         boolean noStart;
 
-        /** What the output begins with: the files that were created, and whether the agent runs. */
+        /** The start of the output: the files that were created, and whether the agent runs. */
         String summary = "";
 
         private String engineNote = "";
@@ -134,7 +134,7 @@ final class SetupCommands {
             }
         }
 
-        /** Asks for what the options left open. */
+        /** Prompts for the values that no option has set. */
         final NewAppliance choose(String suggestedAddress, boolean witness, String pingQuestion) {
             String appliance = value(name, "--name", "appliance name", HostDefaults.name(), Keys::checkName);
             String host = value(address, "--address", "address for other agents", suggestedAddress, Setup::literal);

@@ -45,7 +45,7 @@ final class TokenCommands extends CommandGroup {
         }
     }
 
-    /** Not wrapped, so that the command can be copied. */
+    /** Returns the join instructions. They are not wrapped, so that the command can be copied. */
     static String instructions(List<String> tokens, Instant expires) {
         boolean one = tokens.size() == 1;
         return (one ? "On the new appliance, run:\n\n" : "On each new appliance, run one of these:\n\n")

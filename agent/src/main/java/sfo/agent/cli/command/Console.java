@@ -14,7 +14,7 @@ public interface Console {
         return false;
     }
 
-    /** Whether the output should say how long an operation took. Without that, equal results have equal texts. */
+    /** Whether the output includes an operation's duration. Omitting it makes the output repeatable. */
     default boolean showsDuration() {
         return true;
     }
@@ -28,7 +28,7 @@ public interface Console {
     /** The operator's working directory, against which relative file names are resolved. */
     Path folder();
 
-    /** Where this agent can read a file that the operator has named. It need not exist. */
+    /** The local path of a file that the operator has named. The file need not exist. */
     default Path file(String name) {
         return folder().resolve(name);
     }
@@ -43,7 +43,7 @@ public interface Console {
     /** The answer without its line feed; empty if the input has ended. */
     Optional<String> ask(String question);
 
-    /** The same, without showing what is typed. */
+    /** Like {@link #ask}, but does not echo the answer. */
     default Optional<String> askSecret(String question) {
         return ask(question);
     }

@@ -4,9 +4,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import sfo.protocol.model.Invalid;
 
-/** What the commands that can do without a majority have in common. */
+/** Shared code of the commands that can override the need for a majority. */
 public final class Overrides {
-    /** What the operator vouches for. The simulator checks that nothing is lost under these conditions. */
+    /** The conditions that the operator must guarantee. The simulator checks that nothing is lost while they hold. */
     public static final String CONDITIONS =
             "The override is safe only if the appliances that do not respond are powered off, and none of them has taken the group over."
                     + " Start them one at a time, and only while this appliance and its agent are running and reachable.";
@@ -20,7 +20,7 @@ public final class Overrides {
         return Optional.ofNullable(typed);
     }
 
-    /** Also shown with {@code -y}, because the conditions extend beyond the command. */
+    /** Prints the conditions even with {@code -y}, because they must still hold after the command ends. */
     public static void showConditions(Subcommand command) {
         if (!command.json) {
             command.session().console.err("warning: " + CONDITIONS + "\n");

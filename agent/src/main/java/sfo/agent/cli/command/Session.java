@@ -60,7 +60,7 @@ public final class Session {
         this.clock = clock;
     }
 
-    /** The same user at another console. */
+    /** Returns a session for the same user on another console. */
     public Session on(Console other) {
         return new Session(other, supplier, uid, user, clock);
     }

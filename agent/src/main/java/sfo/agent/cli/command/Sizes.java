@@ -35,7 +35,7 @@ public final class Sizes {
         return bytes - bytes % MIB;
     }
 
-    /** As {@link #volume}, rounded down to whole sectors. */
+    /** Like {@link #volume}, but rounds down to whole sectors. */
     public static long lun(String text) {
         long bytes = volume(text);
         return bytes - bytes % SECTOR;

@@ -1,4 +1,4 @@
-/** What all subcommands share: their base classes, the session and the console. Knows no subcommand. */
+/** The base classes, session and console that all subcommands share. Depends on no subcommand. */
 @NullMarked
 package sfo.agent.cli.command;
 

@@ -196,7 +196,7 @@ final class FailoverCommand extends RecoveryCommands.OnGroup {
         return json ? answer : withoutRepeatedReasons(answer);
     }
 
-    /** The error lists the reasons for a refusal, so the report above it shows only the others. */
+    /** Removes a refusal's reasons from the report, because the error below it lists them. */
     private static Answer withoutRepeatedReasons(Answer answer) {
         if (!(answer.body().orElse("") instanceof Views.CheckView check)) {
             return answer;

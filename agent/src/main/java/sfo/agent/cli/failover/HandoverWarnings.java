@@ -8,7 +8,7 @@ import sfo.agent.rules.readiness.ClientRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.Reason;
 
-/** Tells the operator beforehand what a move, an undo or maintenance costs the clients. */
+/** Warns the operator in advance of how a move, an undo or maintenance will affect clients. */
 final class HandoverWarnings {
     static final String FORCE =
             "End the local processes and mounts that hold a volume, and proceed even if a broken share, a broken LUN or an unreachable domain would leave some clients without service.";

@@ -150,7 +150,7 @@ final class ImportTargets extends Subcommand {
         }
     }
 
-    /** A link is not followed: what it leads to may not fail over with the volume. */
+    /** Returns the file's size. Symbolic links are not followed, because their targets may not be on the volume. */
     private Optional<Long> size(String volume, String path) {
         Path mount = operations().volumes().mountPoint(group, volume);
         Path file = mount.resolve(path);

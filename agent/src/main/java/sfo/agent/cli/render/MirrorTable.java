@@ -139,7 +139,7 @@ public final class MirrorTable {
         return volume.bySnapshots() ? "pool-sized" : size(volume.bytes());
     }
 
-    /** In powers of 1024: {@code 100G}, {@code 1.5T}. */
+    /** Formats a size in powers of 1024, such as {@code 100G} or {@code 1.5T}. */
     public static String size(long bytes) {
         String units = "BKMGTPE";
         int unit = 0;

@@ -13,7 +13,7 @@ import sfo.protocol.plan.Step;
 public final class OperationTables {
     private OperationTables() {}
 
-    /** The verdict is not included: it is the text of the answer. */
+    /** Renders a check's report. The verdict is omitted, because the answer's text states it. */
     static String check(Views.CheckView check, int width) {
         Table passed = new Table("  ");
         check.passed().forEach(area -> passed.row("ok  ", area.area(), area.detail()));
@@ -82,7 +82,7 @@ public final class OperationTables {
         return "Liveness report for " + dossier.appliance() + ": " + dossier.verdict() + "\n" + table.text(width);
     }
 
-    /** Follows the live steps: the liveness report if no step ran, and the unresolved items. */
+    /** Renders the text below the live steps: the liveness report if no step ran, and the unresolved items. */
     static String outcome(Views.SagaView saga, int width) {
         StringBuilder text = new StringBuilder();
         if (saga.steps().isEmpty()) {

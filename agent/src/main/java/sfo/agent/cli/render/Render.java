@@ -230,7 +230,7 @@ public final class Render {
                     millis,
                     step.title());
             line += step.detail().isEmpty() ? "" : " (" + step.detail().replace('\n', ' ') + ")";
-            // Redrawing counts on one terminal line for each step.
+            // Truncate the line, because redrawing assumes one terminal line per step.
             text.append(line.length() < width ? line : line.substring(0, width - 1))
                     .append('\n');
         }

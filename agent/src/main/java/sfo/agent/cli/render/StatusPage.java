@@ -56,7 +56,10 @@ public record StatusPage(
                 .anyMatch(group -> group.definition().maintenance().contains(appliance));
     }
 
-    /** An appliance that lost its journal learns its groups from its peers, so nobody should create them again. */
+    /**
+     * The text for an appliance without groups. It may have lost its journal and will then learn them from its peers,
+     * so the text must not invite creating them again.
+     */
     private String noGroup() {
         String silent = status.members().stream()
                 .filter(m -> !m.self() && !m.state().equals("up"))

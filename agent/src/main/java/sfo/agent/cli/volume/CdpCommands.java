@@ -32,7 +32,7 @@ import sfo.protocol.model.Invalid;
             CdpCommands.Destroy.class
         })
 public final class CdpCommands extends CommandGroup {
-    /** A volume, found by its name alone where only one group has it. */
+    /** A volume and its group. The operator may omit the group if the volume's name is unique. */
     record Found(GroupDefinition group, String volume) {}
 
     abstract static class OnVolume extends Subcommand {

@@ -46,7 +46,7 @@ public final class HealthChecks {
         this.access = access;
     }
 
-    /** What clients cannot use of a group that is served here. */
+    /** Finds the resources of a locally served group that clients cannot use. */
     public CompletableFuture<List<Reason>> unusable(GroupViews.Known known) {
         if (known.standing() != Standing.HOLDS || known.state().openOperation().isPresent()) {
             return completedFuture(List.of());
@@ -93,7 +93,7 @@ public final class HealthChecks {
                                 .besides(found));
     }
 
-    /** A failover does not wait for the end of this appliance's maintenance, but its operator must know of it. */
+    /** Warns if this appliance is in maintenance. Maintenance does not block a failover. */
     private Stream<Reason> maintenance(GroupViews.Known known) {
         return known.state().definition().stream()
                 .filter(group -> known.standing() == Standing.HOLDS
@@ -127,7 +127,7 @@ public final class HealthChecks {
         });
     }
 
-    /** What would make an undo fail after it has interrupted clients. */
+    /** Finds the problems that would make an undo fail after it has interrupted clients. */
     public CompletionStage<List<Reason>> undoObstacles(String name, boolean force) {
         return access.snapshot(name)
                 .thenCompose(known -> known.standing() != Standing.HOLDS

@@ -13,7 +13,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 
-/** Something that an operator has the active appliance do, without a change to the group's definition. */
+/** An action that the active appliance performs for an operator, without changing the group's definition. */
 @FunctionalInterface
 public interface HostAction {
     /** Returns the outcome, for people. It may block for a long time. */

@@ -24,7 +24,7 @@ public final class PrerequisiteChecks {
         this.access = access;
     }
 
-    /** Runs {@code change} unless a member lacks something that it needs. */
+    /** Runs {@code change} unless a member is missing one of its prerequisites. */
     public CompletionStage<Answer> guard(
             GroupDefinition before, GroupDefinition after, Supplier<CompletionStage<Answer>> change) {
         return surveyReachable(List.copyOf(after.voters())).thenCompose(surveys -> {
@@ -78,7 +78,7 @@ public final class PrerequisiteChecks {
         return reachable(appliances).thenCompose(access::survey);
     }
 
-    /** The same, with each member's findings for {@code group}. */
+    /** Surveys the reachable members, including their findings for {@code group}. */
     public CompletionStage<List<Views.SurveyView>> surveyReachable(GroupDefinition group) {
         return reachable(group.members()).thenCompose(members -> access.survey(members, false, Optional.of(group)));
     }

@@ -1,4 +1,4 @@
-/** What the operations of all nouns share: access to the groups' actors, and checks of the hosts. */
+/** Code that all local operations share: access to the groups' actors, and checks of the hosts. */
 @NullMarked
 package sfo.agent.operations.local.access;
 

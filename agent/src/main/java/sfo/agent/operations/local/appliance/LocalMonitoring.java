@@ -60,7 +60,7 @@ public final class LocalMonitoring implements MonitoringOperations {
     private final ServiceOperations services;
     private final BackupOperations backups;
 
-    /** By group, what the last complete check found beyond the quick one. */
+    /** The findings of the last complete check that the quick check does not report, by group. */
     private final Map<String, Findings> findings = new ConcurrentHashMap<>();
     /** At most one probe for each volume, so that a hung one blocks only one thread. */
     private final Map<Path, CompletableFuture<Observation.VolumeUsage>> probes = new ConcurrentHashMap<>();

@@ -119,7 +119,7 @@ final class GroupRecovery {
         }
     }
 
-    /** A mount without a claim is refused with the claim that is on the volume. */
+    /** Mounts and unmounts the volume. If the volume has a higher claim, the resulting exception reveals it. */
     private static <R extends Resource> void tryMount(Adapter<R> adapter, Resource mount, Call call)
             throws HostException {
         R resource = adapter.kind().cast(mount);

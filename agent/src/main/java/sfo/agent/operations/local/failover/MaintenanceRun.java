@@ -34,7 +34,7 @@ final class MaintenanceRun {
     private final String appliance;
     private final boolean force;
 
-    /** What happened, or would happen, to one group; {@code to} is its destination if it has to move. */
+    /** The actual or predicted outcome for one group; {@code to} is its destination if it has to move. */
     private record Result(GroupDefinition group, Optional<String> to, Answer answer) {
         boolean failed() {
             return answer.exit() != ExitCode.DONE;
@@ -103,7 +103,7 @@ final class MaintenanceRun {
                         .toList());
     }
 
-    // --- on
+    // --- entering maintenance
 
     private CompletionStage<Answer> enter(List<GroupState> groups, List<Reason> outages, boolean dryRun) {
         return each(groups, this::rehearse).thenCompose(plans -> {
@@ -186,7 +186,7 @@ final class MaintenanceRun {
         });
     }
 
-    /** The group may have come to the appliance between the rehearsal and the mark. */
+    /** Checks again that the appliance does not serve the group, which may have moved there since the dry run. */
     private CompletionStage<Result> stillAway(GroupDefinition group) {
         return access.snapshot(group.name()).thenApply(now -> {
             String active = now.state().claim().appliance();
@@ -199,7 +199,7 @@ final class MaintenanceRun {
         });
     }
 
-    // --- off
+    // --- leaving maintenance
 
     private CompletionStage<Answer> leave(List<GroupState> groups, boolean dryRun) {
         return each(groups, state -> unmark(state, dryRun)).thenApply(results -> {
@@ -232,14 +232,14 @@ final class MaintenanceRun {
                 .thenApply(result -> result.failed() ? result : new Result(group, Optional.empty(), Answer.done(text)));
     }
 
-    // --- both
+    // --- shared steps
 
     private CompletionStage<Result> mark(GroupDefinition group, Kind kind, boolean dryRun) {
         return submit.apply(new Planned(group.name(), kind, appliance, dryRun))
                 .thenApply(answer -> new Result(group, Optional.empty(), answer));
     }
 
-    /** One group at a time, so that only one group's clients pause at once. */
+    /** Processes one group at a time, so that only one group's clients pause at once. */
     private static <T> CompletionStage<List<Result>> each(List<T> items, Function<T, CompletionStage<Result>> step) {
         CompletionStage<List<Result>> all = completedFuture(List.of());
         for (T item : items) {

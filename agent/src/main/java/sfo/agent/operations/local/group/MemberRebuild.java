@@ -128,7 +128,10 @@ final class MemberRebuild {
                 .exceptionally(MemberRebuild::incomplete);
     }
 
-    /** While nothing is served there is no source to copy from, so a new path must name the same disk. */
+    /**
+     * Changes this appliance's own backing paths. While nothing is served there is no source to copy from, so a new
+     * path must name the same disk.
+     */
     private CompletionStage<Answer> renameOwn(GroupDefinition after, Requests.MembersChange c, Operator by) {
         return part.runner()
                 .blocking(() -> {

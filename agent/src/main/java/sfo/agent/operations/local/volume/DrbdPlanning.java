@@ -90,7 +90,7 @@ final class DrbdPlanning {
             List<GroupDefinition> known,
             Volume volume,
             Function<Volume, CompletionStage<Answer>> next) {
-        // Its own port is in use until the conversion has finished.
+        // Use a new port, because the built-in mirror occupies the current one until the conversion ends.
         Volume draft = new Volume(
                 volume.name(),
                 volume.bytes(),

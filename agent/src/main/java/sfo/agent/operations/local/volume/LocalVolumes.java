@@ -202,7 +202,10 @@ public final class LocalVolumes implements VolumeOperations {
                         .besides(failed.reasons()));
     }
 
-    /** A failure here must not count as a failed creation, which would discard the replicas. */
+    /**
+     * Gives the new volumes their identities. A failure here must not count as a failed creation, which would discard
+     * the replicas.
+     */
     private CompletionStage<Answer> identify(String group, List<Volume> volumes, Answer created) {
         if (created.exit() != ExitCode.DONE) {
             return CompletableFuture.completedFuture(created);
@@ -260,7 +263,9 @@ public final class LocalVolumes implements VolumeOperations {
         return mounted + kept + remembered + "see: sfo cdp show " + n.group();
     }
 
-    /** Makes it primary only for as long as the file system is made or the pool is prepared. Returns notes for the operator. */
+    /**
+     * Promotes the volume temporarily to create its file system or prepare its pool. Returns notes for the operator.
+     */
     private List<String> prepare(String group, Volume volume, Claim claim, boolean keepData) throws Exception {
         Call call = Call.within(LIMIT);
         if (keepData) {
