@@ -7,7 +7,7 @@ import sfo.protocol.model.GroupDefinition;
 
 /** Finds out whether clients can use a group on this host, and does the parts of a repair that are not plan steps. */
 public interface HealthProbes {
-    /** For a host whose resources cannot fail. */
+    /** The probes of a host whose resources cannot fail. */
     HealthProbes NONE = (group, term, now, call) -> List.of();
 
     /**

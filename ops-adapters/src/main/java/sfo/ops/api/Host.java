@@ -82,17 +82,17 @@ public interface Host {
      */
     default void gate(Set<InetAddress> failoverAddresses) {}
 
-    /** Problems that only {@code sfo check} looks for, because finding them takes probes on the network. */
+    /** Probes the network for problems. Only {@code sfo check} calls this, because of its cost. */
     default List<Reason> probeNetwork(GroupDefinition group, Call call) throws HostException {
         return List.of();
     }
 
-    /** Problems that only {@code sfo check} looks for, because finding them reads the shares' directories. */
+    /** Reads the shares' directories to find problems. Only {@code sfo check} calls this, because of its cost. */
     default List<Reason> probeShares(GroupDefinition group, boolean served, Call call) throws HostException {
         return List.of();
     }
 
-    /** What the clients of a group that is served here would lose in a move or a failover. */
+    /** Reports what the clients of a locally served group would lose in a move or a failover. */
     default List<Reason> probeServers(GroupDefinition group, Call call) throws HostException {
         return List.of();
     }
@@ -110,12 +110,12 @@ public interface Host {
                 .toList();
     }
 
-    /** Empty if this host cannot copy a replica, as an embedded host. */
+    /** The drill runner; empty if this host cannot copy a replica, as is the case for an embedded host. */
     default Optional<Drills> drills() {
         return Optional.empty();
     }
 
-    /** What clients cannot use of a group that is served here. Cheap enough for every status request. */
+    /** Finds the resources of a locally served group that clients cannot use. Cheap enough for every status request. */
     default List<Reason> unusable(GroupDefinition group, Call call) throws HostException {
         return List.of();
     }

@@ -58,7 +58,10 @@ final class MissingDirectories {
         }
     }
 
-    /** Without a single local user or group that all writers have, the share's own rules decide who can write. */
+    /**
+     * Makes the directory writable. If the writers have no local user or group in common, only the share's own rules
+     * restrict writing.
+     */
     private static void makeWritable(Share share, Path directory) throws IOException {
         String admitted = share.options().getOrDefault("valid users", "").strip();
         String user = share.options().getOrDefault("force user", admitted);

@@ -5,7 +5,7 @@ import sfo.protocol.model.Lun;
 
 /** An operator's decisions about files that were restored on a served volume. Outcomes are returned as text for people. */
 public interface Restores {
-    /** For a host whose servers keep no files open. */
+    /** The implementation for a host whose servers keep no files open. */
     Restores NONE = new Restores() {};
 
     enum LunVersion {

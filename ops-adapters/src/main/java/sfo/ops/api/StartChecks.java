@@ -6,7 +6,7 @@ import sfo.protocol.plan.Resource;
 
 /** Finds what would keep resources from starting, without disturbing those that run. */
 public interface StartChecks {
-    /** For a host that has nothing to check. */
+    /** The implementation for a host that has nothing to check. */
     StartChecks NONE = new StartChecks() {};
 
     /** The obstacles on this host alone, such as a damaged installation. */
@@ -14,7 +14,7 @@ public interface StartChecks {
         return List.of();
     }
 
-    /** The obstacles that resources which run here would meet on any host once they are stopped. */
+    /** Finds the problems that would prevent these running resources from restarting on any host. */
     default List<Reason> afterStop(List<Resource> running, Call call) throws HostException {
         return List.of();
     }

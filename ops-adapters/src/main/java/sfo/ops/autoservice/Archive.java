@@ -100,7 +100,10 @@ final class Archive {
         return parents;
     }
 
-    /** Also needed with {@code --fsync}, which covers neither directories nor the files of an earlier run. */
+    /**
+     * Flushes the destination. This is needed even with {@code --fsync}, which covers neither directories nor the files
+     * of an earlier run.
+     */
     private void flush(String directory, List<String> files, Call call) throws HostException {
         boolean remote = to.host().isPresent();
         String root = remote ? to.text().substring(to.text().indexOf(":/") + 1) : to.text();

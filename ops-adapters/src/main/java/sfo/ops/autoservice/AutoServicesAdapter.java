@@ -23,7 +23,7 @@ final class AutoServicesAdapter implements Adapter<AutoServices> {
         return AutoServices.class;
     }
 
-    /** None: a tool that only a service needs is no reason to refuse a failover. */
+    /** Always empty, because a tool that only an auto-service needs must not block a failover. */
     @Override
     public List<Lack> lacks() {
         return List.of();

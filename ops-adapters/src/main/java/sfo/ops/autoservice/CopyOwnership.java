@@ -17,7 +17,10 @@ import sfo.protocol.model.Destination;
 /** Keeps one service from writing to an rsync destination that holds the copy of another volume. */
 final class CopyOwnership {
     private static final String TIER = ".tier";
-    /** Earlier releases let services share a destination. Those that did so may continue. */
+    /**
+     * Marks a destination inherited from an earlier release. Those releases let services share a destination. Those
+     * that did so may continue.
+     */
     private static final String INHERITED = ".inherited";
 
     private final Place place;

@@ -16,7 +16,9 @@ import sfo.protocol.model.Destination;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.plan.Resource.AutoServices;
 
-/** Decides whose copy a destination is: by its marks for rsync, and by a common snapshot for streams. */
+/**
+ * Identifies the volume whose copy a destination holds: by its marks for rsync, and by a common snapshot for streams.
+ */
 final class Destinations {
     private final Exec exec;
     private final Place place;
@@ -52,7 +54,10 @@ final class Destinations {
         new CopyOwnership(exec, place, group, service, identity).adopt(acceptLoss, call);
     }
 
-    /** A volume from an earlier release has none stored. It inherits the destinations that it has written to. */
+    /**
+     * The volume's identity. A volume from an earlier release has none stored, and inherits the destinations that it
+     * has written to.
+     */
     private VolumeIdentity identity(String group, String volume) throws HostException {
         Path root = place.root(group, volume);
         Optional<VolumeIdentity> stored = VolumeIdentity.read(root);

@@ -20,7 +20,7 @@ final class Rsync {
     private static final int PARTIAL = 23;
     private static final int VANISHED = 24;
     private static final int LONGEST_ERROR = 400;
-    /** How rsync before 3.2.4, a daemon with "refuse options" and rrsync reject the option. */
+    /** Matches the rejection of {@code --fsync} by rsync before 3.2.4, a daemon with "refuse options", or rrsync. */
     private static final Pattern NO_FSYNC = Pattern.compile(
             "--fsync: unknown option|refuse --fsync|option --fsync|invalid rsync-command syntax or options");
 

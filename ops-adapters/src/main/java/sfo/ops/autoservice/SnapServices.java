@@ -10,8 +10,8 @@ import sfo.ops.api.HostException;
 import sfo.protocol.model.AutoService;
 
 /**
- * Tells the snapshots of snapshot services from those of sync services, whose names have the same form. The record is
- * on the volume, so that replication needs no group definition.
+ * Distinguishes the snapshots of snapshot services from those of sync services, whose names have the same form. The
+ * record is on the volume, so that replication needs no group definition.
  */
 public final class SnapServices {
     private static final Pattern NAME = Pattern.compile("([a-z0-9][a-z0-9_.-]*)-\\d{4}-\\d\\d-\\d\\dT\\d{6}\\.\\d{3}Z");

@@ -32,7 +32,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** What one drill of a group puts on the host. Everything is found again by name, so a later agent can remove it. */
+/** The host resources of one drill. They can be found by name, so a restarted agent can remove them. */
 final class DrillSite {
     private static final int REPORTED_CHARACTERS = 400;
     private static final Duration STEP = Duration.ofSeconds(30);

@@ -36,18 +36,18 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Plan;
 
-/** Drills on copies of the replicas. It removes what a killed agent left of one, and yields to a failover. */
+/** Runs drills on copies of the replicas. Cleans up after a drill whose agent was killed, and yields to a failover. */
 public final class ReplicaDrills implements Drills, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaDrills.class);
     /** No drill starts for this long after a volume was promoted, while the rest of the group may not be yet. */
     private static final Duration PROMOTING = Duration.ofSeconds(5);
 
     /**
-     * What drills are made of.
+     * The dependencies of a drill.
      *
      * @param data the directory for results and changed blocks
      * @param run the directory for sockets
-     * @param adapters those of the network namespace, the servers and their verification
+     * @param adapters the adapters of the network namespace, the servers and their verification
      */
     public record Parts(
             Exec exec,
@@ -166,8 +166,8 @@ public final class ReplicaDrills implements Drills, AutoCloseable {
     }
 
     /**
-     * Ends a drill of the group and waits until nothing of it is left. The kernel would take a mounted copy of a btrfs
-     * volume for the volume itself.
+     * Ends a drill of the group and waits until nothing of it is left. The kernel would mistake a mounted copy of a
+     * btrfs volume for the volume itself.
      */
     public void preEmpt(String group, Call call) throws HostException {
         DrillRun run;

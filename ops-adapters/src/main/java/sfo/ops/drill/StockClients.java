@@ -53,7 +53,7 @@ final class StockClients {
     }
 
     /**
-     * Returns the shares that admit none of the identities that a drill has.
+     * Lists each share, and returns those that refused every identity available to the drill.
      *
      * @param smbState the directory of Samba's databases on the copy; empty for NFS
      */
@@ -107,7 +107,10 @@ final class StockClients {
         return output.ok();
     }
 
-    /** A user may have no directory yet, and a drill cannot resolve domain accounts. */
+    /**
+     * Whether the error only means that access was refused. A user may have no directory yet, and a drill cannot
+     * resolve domain accounts.
+     */
     private boolean isRefusal(Share share, String said) {
         return DENIED.matcher(said).find()
                 || (SmbConf.isPerUser(share.name(), share.path()) && said.contains("NT_STATUS_BAD_NETWORK_NAME"))

@@ -120,7 +120,7 @@ final class Disk {
         });
     }
 
-    /** Names in a folder, sorted; none if there is no such folder. */
+    /** The sorted names in a directory; empty if the directory does not exist. */
     static List<String> names(Path folder) throws IOException {
         try (Stream<Path> list = Files.list(folder)) {
             return list.map(p -> String.valueOf(p.getFileName()))

@@ -219,7 +219,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         // The embedded servers create the directories.
     }
 
-    /** Only a name. The mounted files are in the world's directory. */
+    /** Returns a nominal path. The volume's files are really in the world's directory. */
     @Override
     public Path mountPoint(String group, String volume) {
         return Path.of("/sfo", group, volume);

@@ -15,7 +15,7 @@ import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.protocol.model.Destination;
 import sfo.protocol.model.MirrorState.Sync;
 
-/** Volumes of a world, for auto-services: a snapshot is a copy, a scrub reads every file. */
+/** The embedded volumes for auto-services. A snapshot is a copy, and a scrub reads every file. */
 final class EmbeddedVolumes implements Place {
     private final EmbeddedHost host;
 

@@ -25,7 +25,7 @@ import sfo.protocol.plan.Resource;
  * Simulates a server as a file in the group's namespace directory. The file's list of shares is the adapter's facts.
  */
 final class ServerAdapters {
-    /** @param mounts by volume name, where it is mounted */
+    /** @param mounts the mount points, by volume name */
     record Server(List<Share> shares, Map<String, String> mounts, String state) {
         Server {
             shares = shares.stream().sorted(Comparator.comparing(Share::name)).toList();

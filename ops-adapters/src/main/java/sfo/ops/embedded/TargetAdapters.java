@@ -24,7 +24,7 @@ import sfo.protocol.plan.Resource;
  * facts.
  */
 final class TargetAdapters {
-    /** @param mounts by volume name, where it is mounted */
+    /** @param mounts the mount points, by volume name */
     record Server(List<IscsiTarget> targets, Map<String, String> mounts) {
         Server {
             targets = targets.stream()

@@ -25,7 +25,7 @@ final class Volumes {
         }
     }
 
-    /** What a replica was before it was promoted. */
+    /** A replica's state before its promotion. */
     record Before(Role side, Sync sync, Optional<Instant> since) {}
 
     /**

@@ -45,7 +45,7 @@ public final class World {
         this.root = root;
     }
 
-    /** @throws IOException if the folder can't be made */
+    /** @throws IOException if the directory cannot be created */
     public static World at(Path root) throws IOException {
         Files.createDirectories(root);
         return new World(root.toRealPath());
@@ -65,7 +65,7 @@ public final class World {
         return appliance(name).resolve("run");
     }
 
-    /** An appliance that was never switched on is off, boot 0. */
+    /** The appliance's power state. One that was never switched on is off, with boot number 0. */
     public Power power(String appliance) throws IOException {
         Path file = root.resolve("power").resolve(appliance);
         try {

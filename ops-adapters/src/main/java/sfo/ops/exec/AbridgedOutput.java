@@ -11,7 +11,7 @@ final class AbridgedOutput {
 
     private AbridgedOutput() {}
 
-    /** A line in the middle says how much was left out. */
+    /** Reads the stream. If the report is abridged, a line in the middle says how much was omitted. */
     static String read(InputStream stream) throws IOException {
         byte[] head = stream.readNBytes(PART);
         byte[] previous = stream.readNBytes(PART);

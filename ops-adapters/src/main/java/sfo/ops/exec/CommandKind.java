@@ -2,7 +2,9 @@ package sfo.ops.exec;
 
 import java.util.List;
 
-/** Which limits apply to a command. The kind follows from the command line, so that no caller can forget it. */
+/**
+ * Determines which limits apply to a command. The kind follows from the command line, so that no caller can forget it.
+ */
 enum CommandKind {
     /** Killed at its deadline or at the output limit. Its output is complete, or the call fails. */
     ORDINARY,

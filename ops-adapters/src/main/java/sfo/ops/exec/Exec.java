@@ -44,7 +44,10 @@ public final class Exec {
     /** The time allowed for killing the children of a failed command. */
     private static final Duration GRACE = Duration.ofSeconds(2);
 
-    /** Shields a command from signals to the agent's process group, and from the pipes that close when the agent ends. */
+    /**
+     * A wrapper that shields a command from signals to the agent's process group, and from the pipes that close when
+     * the agent ends.
+     */
     private static final List<String> SHIELD = List.of("setsid", "--wait", "env", "--ignore-signal=PIPE");
 
     private static final String LAUNCH = "jdk.lang.Process.launchMechanism";
@@ -168,7 +171,8 @@ public final class Exec {
     }
 
     private static List<String> shielded(List<String> argv) throws IOException {
-        // The shield's exit code for a missing program would pass for a verdict on the file system.
+        // Check first: the wrapper's exit code for a missing program could be mistaken for the result of a file system
+        // check.
         Path program = find(argv.get(0)).orElseThrow(() -> new IOException("the command is not installed"));
         List<String> shielded = new ArrayList<>(SHIELD);
         shielded.add(program.toString());

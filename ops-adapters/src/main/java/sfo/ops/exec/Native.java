@@ -69,7 +69,7 @@ public final class Native {
     /** EBADF, ENOTSOCK: closed since it was listed. ENOPROTOOPT, EOPNOTSUPP: not TCP. */
     private static final Set<Integer> NOT_A_TCP_SOCKET = Set.of(9, 88, 92, 95);
 
-    /** The part of libc that is called. */
+    /** The libc functions that this class calls. */
     private static final class C {
         static {
             com.sun.jna.Native.register(C.class, "c");

@@ -17,7 +17,7 @@ import sfo.ops.api.HostException;
  * truncated input for complete.
  */
 public final class Streaming implements AutoCloseable {
-    /** The exit value of a process that a signal has ended is above this. */
+    /** Exit values above this mean that a signal ended the process. */
     private static final int SIGNALED = 128;
 
     private final String words;

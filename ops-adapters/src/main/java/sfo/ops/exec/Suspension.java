@@ -25,7 +25,7 @@ public record Suspension(Exec exec, Path record) {
     private static final Logger LOG = LoggerFactory.getLogger(Suspension.class);
     private static final String GUARD = "suspension-guard.sh";
     private static final Duration RESUME_LIMIT = Duration.ofSeconds(10);
-    /** A killed guard's command can be blocked for as long as the disk is. */
+    /** Effectively unlimited, because a killed guard's command can block for as long as the disk does. */
     private static final Duration RECOVERY_WAIT = Duration.ofDays(365);
 
     /** @param limit after this long, {@code resume} runs even though the work has not ended */

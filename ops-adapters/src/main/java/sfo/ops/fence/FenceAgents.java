@@ -67,7 +67,7 @@ public final class FenceAgents implements FenceDevices {
                         + output.exit() + (words.isEmpty() ? " and no output" : ": " + words));
     }
 
-    /** An agent lists its actions in its metadata. Without such a list, nothing is known. */
+    /** Whether the fence agent's metadata lists actions, but not the status action. False if there is no such list. */
     private boolean hasNoStatusAction(Settings.Fence fence, Secrets secrets) throws HostException {
         String metadata = run(fence, secrets, "metadata").out();
         return metadata.contains("<actions>")

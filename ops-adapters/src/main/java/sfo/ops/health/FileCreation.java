@@ -17,10 +17,13 @@ import sfo.ops.volume.fs.Mounts;
  * @param shares the directories in which clients may create files
  */
 record FileCreation(Exec exec, Path point, List<Path> shares) {
-    /** Directories for one command line. */
+    /** The maximum number of directories on one command line. */
     private static final int BATCH = 200;
 
-    /** What statfs(2) leaves to users other than root. Within a project or dataset, that reflects its quota. */
+    /**
+     * The space that statfs(2) reports as available to users other than root. Within a project or dataset, that
+     * reflects its quota.
+     */
     private record Space(long freeBlocks, long blocks, long freeInodes, long inodes, String type) {
         static final String FORMAT = "--format=%a %b %d %c %T";
 

@@ -19,7 +19,7 @@ record ProbeFile(Exec exec, Path point) {
             "Operation not permitted",
             "Permission denied");
 
-    /** Whether such an error says nothing about the volume. */
+    /** Whether the error concerns only the probe file's path, and so says nothing about the volume. */
     static boolean isAboutPath(String cause) {
         return ABOUT_PATH.contains(cause);
     }

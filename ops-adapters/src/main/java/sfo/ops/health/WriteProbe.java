@@ -17,12 +17,12 @@ import sfo.ops.volume.fs.Mounts;
  * waits for a hung volume could not be restarted.
  */
 final class WriteProbe {
-    /** Without a completed request for this long, a volume hangs. Any completed request makes it merely slow. */
+    /** A volume counts as hung if it completes no request for this long. If any request completes, it is only slow. */
     static final Duration HANG = Duration.ofSeconds(6);
     /** The hang timeout for a volume without I/O counters, whose progress cannot be observed. */
     private static final Duration HANG_UNCOUNTED = Duration.ofSeconds(30);
 
-    /** A held write may wait for any length of time. */
+    /** Effectively unlimited, because a held write may wait indefinitely. */
     private static final Duration LIMIT = Duration.ofDays(365);
 
     /** Creating a file takes several processes, so only one run in this many does it. */
@@ -139,7 +139,10 @@ final class WriteProbe {
         }
     }
 
-    /** The first probe follows the agent's own mount. A volume's file may come back under another loop device. */
+    /**
+     * Whether the mount is the agent's own, which the first probe recorded. A remounted file may have another loop
+     * device.
+     */
     private boolean isOwn(Mounts.Mount lowest) {
         Mounts.Mount own = first.orElse(lowest);
         first = Optional.of(own);

@@ -25,7 +25,7 @@ public final class AllocatedFiles implements LunFiles {
     private final Exec exec;
     private final BiFunction<String, String, Path> mountPoints;
 
-    /** @param mountPoints by group and volume, where it is mounted */
+    /** @param mountPoints returns the mount point for a group and volume */
     public AllocatedFiles(Exec exec, BiFunction<String, String, Path> mountPoints) {
         this.exec = exec;
         this.mountPoints = mountPoints;

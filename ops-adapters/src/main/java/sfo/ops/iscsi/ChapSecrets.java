@@ -22,7 +22,10 @@ import sfo.ops.exec.SecretFile;
  * the volume, and never appear in a config backup, event, plan or message.
  */
 public final class ChapSecrets {
-    /** Less than 12 bytes can be guessed from one login (RFC 7143, 12.1.3); tgtd takes neither comma nor space. */
+    /**
+     * A valid secret. One shorter than 12 bytes can be guessed from a single login (RFC 7143, 12.1.3), and tgtd accepts
+     * neither commas nor spaces.
+     */
     private static final Pattern SECRET = Pattern.compile("[!-+\\--~]{12,255}");
 
     private static final String FOLDER = ".sfo/chap";

@@ -102,7 +102,7 @@ final class Iscsi implements AutoCloseable {
         }
     }
 
-    /** Only connects. */
+    /** Connects without logging in. */
     Iscsi(InetAddress server, int port, int millis) throws IOException {
         try {
             socket.setSoTimeout(millis);

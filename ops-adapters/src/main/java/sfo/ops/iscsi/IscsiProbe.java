@@ -30,7 +30,7 @@ public final class IscsiProbe {
     /**
      * The error of each target or LUN that does not answer, by name.
      *
-     * @param secrets of the CHAP users, by target
+     * @param secrets the CHAP secrets, by target
      */
     static Map<String, String> silent(
             String group, String address, List<IscsiTarget> targets, Map<String, String> secrets, Call call)

@@ -12,7 +12,9 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 
-/** The commands that the kernel's iSCSI server needs: once in a boot, and once for new LUNs. */
+/**
+ * Runs the commands that the kernel's iSCSI server needs: loading its modules once per boot, and preparing new LUNs.
+ */
 public final class LioModules {
     private static final String ISCSI = "iscsi_target_mod";
     private static final String FILES = "target_core_file";
@@ -23,7 +25,7 @@ public final class LioModules {
         this.exec = exec;
     }
 
-    /** Gives the files the attribute for synchronous writes; the reason if the file system has none. */
+    /** Sets the synchronous-write attribute on the files. Returns the error if the file system does not support it. */
     Optional<String> makeSynchronous(List<Path> files, Call call) throws HostException {
         List<String> command = new ArrayList<>(List.of("chattr", "+S"));
         files.forEach(file -> command.add(file.toString()));

@@ -21,7 +21,7 @@ import sfo.protocol.model.ReasonCode;
 public final class ReservationFindings {
     private ReservationFindings() {}
 
-    /** @param mountPoints by group and volume; CHAP secrets are stored there */
+    /** @param mountPoints returns the mount point for a group and volume, below which the CHAP secrets are stored */
     public static List<Reason> of(GroupDefinition group, BiFunction<String, String, Path> mountPoints, Call call)
             throws HostException {
         boolean kernel = group.byKernel().contains(KernelServer.ISCSI);

@@ -12,7 +12,10 @@ public final class TargetLogin {
 
     private TargetLogin() {}
 
-    /** Loopback is always admitted, and an IPv6 address cannot be reached while its interface is down. */
+    /**
+     * The portal to connect to. Loopback is always admitted, and an IPv6 address cannot be reached while its interface
+     * is down.
+     */
     public static String portal(String address, IscsiTarget target) {
         return address.contains(":") || !target.clients().isEmpty() ? ServedTarget.INSIDE : address;
     }
@@ -22,9 +25,9 @@ public final class TargetLogin {
     }
 
     /**
-     * Empty if the target has no CHAP user.
+     * The target's CHAP secret; empty if it has no CHAP user.
      *
-     * @param mountPoints by group and volume
+     * @param mountPoints returns the mount point for a group and volume
      */
     public static String secret(String group, IscsiTarget target, BiFunction<String, String, Path> mountPoints)
             throws HostException {

@@ -18,11 +18,12 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /**
- * Turns this appliance's side of a built-in mirror into a managed DRBD resource, once the definition says so. Until then the
- * built-in mirror keeps running it, so the volume can be served at every point. Saving DRBD's record is the commit.
+ * Converts this appliance's replica of a built-in mirror into a managed DRBD resource, once the definition says so.
+ * Until then the built-in mirror keeps running it, so the volume can be served at every point. Saving DRBD's record is
+ * the commit.
  */
 record EngineConversion(String self, QemuMirror builtIn, DrbdMirror drbd) {
-    /** The volume as the built-in mirror has it, while this side is not converted. */
+    /** The volume's definition for the built-in mirror; empty once the local replica is converted. */
     Optional<Volume> pending(String group, Volume volume) throws HostException {
         return volume.managedDrbd().isEmpty() || drbd.isRecorded(group, volume.name())
                 ? Optional.empty()
@@ -34,7 +35,9 @@ record EngineConversion(String self, QemuMirror builtIn, DrbdMirror drbd) {
                 .filter(record -> record.volume().device(self).equals(volume.device(self)));
     }
 
-    /** Only the last primary converts on its promotion. A failover stays as simple as it was. */
+    /**
+     * Converts the volume only if this appliance was its last primary, so that a failover never includes a conversion.
+     */
     void beforePromotion(String group, Volume volume, Call call) throws HostException {
         convertIf(
                 group,
@@ -73,7 +76,7 @@ record EngineConversion(String self, QemuMirror builtIn, DrbdMirror drbd) {
         }
     }
 
-    /** A standby converts by itself. */
+    /** Reports an unfinished conversion on the active appliance. A standby converts its replica automatically. */
     List<Reason> findings(String group, Volume volume) throws HostException {
         boolean served = pending(group, volume).isPresent()
                 && former(group, volume)

@@ -153,7 +153,7 @@ record LinuxStartChecks(
                 : List.of();
     }
 
-    /** The module is a package of its own. Only Debian's layout is known. */
+    /** Checks for Ganesha's file system module, which is packaged separately. Only Debian's layout is recognised. */
     private List<Reason> ganeshaModule() throws HostException {
         boolean packaged = Files.exists(Path.of("/var/lib/dpkg/info/nfs-ganesha.list"));
         return !packaged
@@ -187,7 +187,7 @@ record LinuxStartChecks(
         return grows ? room(state) : List.of();
     }
 
-    /** A running server keeps serving open files that a new one cannot find. */
+    /** Finds broken shares and LUNs. A running server keeps serving open files that a new one cannot find. */
     private List<Reason> broken(Resource server) throws HostException {
         Set<String> alreadyOffline = offline.withheld(server);
         return OfflineResources.faults(server).entrySet().stream()

@@ -78,7 +78,7 @@ final class OfflineResources {
         return faults;
     }
 
-    /** What was left out of any server of the group. */
+    /** The names of the resources that were left out of any of the group's servers. */
     Set<String> withheld(String group) throws HostException {
         Set<String> names = new TreeSet<>();
         for (String server : SERVERS) {

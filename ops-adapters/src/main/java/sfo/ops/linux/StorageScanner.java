@@ -70,7 +70,7 @@ public final class StorageScanner {
         this.mirrors = mirrors;
     }
 
-    /** As {@link sfo.ops.api.Host#storage}. */
+    /** See {@link sfo.ops.api.Host#storage}. */
     public List<StorageView> list(Predicate<String> wanted, Call call) {
         Call shorter =
                 call.atMost(call.left().multipliedBy(3).dividedBy(4)); // Leaves time to report which command hung.

@@ -1,4 +1,4 @@
-/** The real host: every adapter of this module that works on a Linux appliance, put together. */
+/** The real host, which combines all of this module's adapters for a Linux appliance. */
 @NullMarked
 package sfo.ops.linux;
 

@@ -166,7 +166,7 @@ final class HostLink {
         return Optional.of(new Target(address, source, used.path("table").asText("main"), routed));
     }
 
-    /** A client can also bind to another address of the NIC. */
+    /** The source addresses to expect. A client on the host can also bind to another address of the NIC. */
     private static Set<InetAddress> sources(Ip.Link nic, List<Target> targets) {
         Set<InetAddress> sources = new LinkedHashSet<>();
         for (Target target : targets) {
@@ -195,7 +195,10 @@ final class HostLink {
         return mac;
     }
 
-    /** Stable until the next boot, so that a rollback restores it, and not predictable by other hosts. */
+    /**
+     * The link's MAC address. It is stable until the next boot, so that a rollback restores it, and not predictable by
+     * other hosts.
+     */
     private static String mac(String name, Ip.Link nic) throws HostException {
         try {
             byte[] seed = (Files.readString(BOOT_ID) + name + nic.mac()).getBytes(StandardCharsets.UTF_8);

@@ -112,7 +112,7 @@ public final class Ip {
         act(where, argv(where, "-batch", "-"), lines, call);
     }
 
-    /** The same for one address family ({@code -4} or {@code -6}). */
+    /** Runs the lines for one address family ({@code -4} or {@code -6}), and stops at the first failure. */
     void act(Namespace where, String family, List<String> lines, Call call) throws HostException {
         act(where, argv(where, family, "-batch", "-"), lines, call);
     }

@@ -22,7 +22,7 @@ import sfo.protocol.model.Nic;
 public final class LinkProbes {
     /** A NIC that has received nothing for this long is tested with the gateway. */
     private static final Duration SILENCE = Duration.ofSeconds(3);
-    /** After the gateway has answered on an otherwise silent network. */
+    /** The delay before the next test, after the gateway has answered on an otherwise silent network. */
     private static final Duration RETEST = Duration.ofSeconds(5);
 
     private record Traffic(long packets, long testAt, boolean dead) {}
@@ -88,7 +88,7 @@ public final class LinkProbes {
         return last.dead;
     }
 
-    /** Negative if the NIC is not listed. */
+    /** The NIC's receive counter; negative if the NIC is not listed. */
     private static long received(String device) throws HostException {
         try {
             return Files.readAllLines(Path.of("/proc/self/net/dev"), StandardCharsets.ISO_8859_1).stream()

@@ -22,7 +22,7 @@ import sfo.ops.api.HostException;
  * @param name empty for the agent's own
  */
 public record Namespace(Optional<String> name) {
-    /** The one that the agent runs in. */
+    /** The agent's own namespace. */
     public static final Namespace OWN = new Namespace(Optional.empty());
 
     static final Path FOLDER = Path.of("/var/run/netns");

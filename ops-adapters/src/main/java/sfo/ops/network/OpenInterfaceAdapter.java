@@ -117,8 +117,8 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
     }
 
     /**
-     * The host link is no part of the facts, and its failure fails no step: the repair of an interface interrupts all clients.
-     * The resets are repeated, so they reach the host's own old connections too.
+     * Sets up the host link. It is not in the facts, and its failure does not fail the step, because repairing an
+     * interface would interrupt all clients. The resets are repeated, so they reach the host's own old connections too.
      */
     private void connectHost(OpenInterface resource, Call call) {
         String slot = resource.definition().slot();

@@ -32,7 +32,7 @@ public final class RawSocket implements AutoCloseable {
     /** SKF_AD_OFF + SKF_AD_IFINDEX: where a socket filter reads the index of the device that finally receives a frame. */
     private static final int RECEIVING_DEVICE = -0x1000 + 8;
 
-    /** Next header is ICMPv6, type is neighbour advertisement. */
+    /** A packet filter that accepts only ICMPv6 neighbour advertisements. */
     private static final int[][] ADVERTISEMENTS = {
         {0x30, 0, 0, Frames.ETHERNET + 6},
         {0x15, 0, 3, Libc.IPPROTO_ICMPV6},
@@ -52,7 +52,10 @@ public final class RawSocket implements AutoCloseable {
         this.what = what;
     }
 
-    /** Whole Ethernet frames of one type on one device; of IPv6 only neighbour advertisements come in. */
+    /**
+     * Sends and receives Ethernet frames of one type on one device. For IPv6, it receives only neighbour
+     * advertisements.
+     */
     static RawSocket frames(Namespace where, String device, int type, Call call) throws HostException {
         return where.call(
                 () -> open(Libc.AF_PACKET, 0, name(type) + " frames of " + device, socket -> {
@@ -67,7 +70,7 @@ public final class RawSocket implements AutoCloseable {
                 call);
     }
 
-    /** Sends whole Ethernet frames on one device; nothing comes in. */
+    /** A send-only socket for Ethernet frames on one device. */
     static RawSocket sender(Namespace where, String device, Call call) throws HostException {
         return where.call(
                 () -> open(

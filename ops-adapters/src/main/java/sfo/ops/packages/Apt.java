@@ -75,7 +75,7 @@ public final class Apt {
         return new Installed(all, base);
     }
 
-    /** Those of the packages that have to be installed. */
+    /** Returns the given packages that are not installed yet. */
     public List<String> missing(Collection<String> packages) throws HostException {
         Set<String> installed = installed().all();
         Set<String> provided = Qemu.providedOtherwise(installed, this::hasCommand);

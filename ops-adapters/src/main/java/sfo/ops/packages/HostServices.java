@@ -124,7 +124,7 @@ final class HostServices {
         return true;
     }
 
-    /** Those of the packages whose server is running on the host, each with the reason. */
+    /** The given packages whose server is running on the host, each with the reason. */
     Map<String, String> running(Set<String> packages) throws HostException {
         Map<String, String> running = new TreeMap<>();
         for (Service service : SERVICES) {

@@ -12,7 +12,7 @@ import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.FileId;
 import sfo.protocol.json.Json;
 
-/** The files that some paths once named. They are stored in the run directory, so a restarted agent knows them. */
+/** Records which file each path referred to. The record is in the run directory, so it survives an agent restart. */
 record FileIds(Path file) {
     private static final TypeReference<TreeMap<String, FileId>> TYPE = new TypeReference<>() {};
 

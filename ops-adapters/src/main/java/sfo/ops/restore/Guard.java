@@ -8,7 +8,7 @@ import sfo.ops.api.Lack;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** Wraps an adapter, and leaves to it whatever a subclass does not override. */
+/** Wraps an adapter, and delegates every method that a subclass does not override. */
 abstract class Guard<R extends Resource> implements Adapter<R> {
     final Adapter<R> inner;
 

@@ -22,8 +22,8 @@ import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.FileId;
 
 /**
- * A LUN's file and its hard links in {@code .sfo/luns}. A link keeps the served data on the volume, and on its replica, when
- * the file is replaced or deleted. Its name identifies the inode, which tells it from a copy that a restore has brought.
+ * A LUN's file and its hard links in {@code .sfo/luns}. A link keeps the served data on the volume, and on its replica,
+ * when the file is replaced or deleted. Its name identifies the inode, which distinguishes it from a restored copy.
  *
  * @param root the top of the volume, or of the nested subvolume or dataset that has the file
  */

@@ -27,7 +27,7 @@ final class LunLinks {
         INTACT,
         /** Another file has the path, or waits as {@link LunFile#restored}. */
         REPLACED,
-        /** Nothing has the path. */
+        /** No file exists at the path. */
         REMOVED,
         /** The served file has no link either, and disappears when its server closes it. */
         UNSAVED
@@ -92,7 +92,10 @@ final class LunLinks {
         }
     }
 
-    /** rsync writes a hidden file and then renames it over the link, unless the link has another name by then. */
+    /**
+     * Whether rsync has begun a new hidden file here. It later renames that file over the link, unless the link has
+     * been renamed by then.
+     */
     private boolean hasNewTransfer(Collection<LunFile> files) throws HostException {
         Set<Path> earlier = transfers;
         transfers = entries(files).stream()
@@ -142,7 +145,7 @@ final class LunLinks {
         ids.write(known);
     }
 
-    /** Removes the links that a crash has left of other LUNs, if their data has another name. */
+    /** Removes the links of other LUNs that a crash left behind, unless a link is the last name of its data. */
     static void removeOthers(Collection<LunFile> files) throws HostException, IOException {
         Set<String> prefixes = files.stream().map(LunFile::prefix).collect(Collectors.toSet());
         for (Path entry : entries(files)) {

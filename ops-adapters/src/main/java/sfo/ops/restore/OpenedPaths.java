@@ -22,7 +22,7 @@ record OpenedPaths(GroupServers.Server server) {
         return server.file("reopen");
     }
 
-    /** Notes what these paths name, unless that is known already. Forgets all other paths. */
+    /** Records the files that these paths refer to, unless they are already recorded. Forgets all other paths. */
     void record(List<Path> paths) throws HostException, IOException {
         Map<String, FileId> known = ids().read();
         Map<String, FileId> now = new TreeMap<>();

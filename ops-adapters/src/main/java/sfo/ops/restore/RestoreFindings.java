@@ -9,7 +9,7 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
 
-/** What the status says about a LUN or a share that was replaced. */
+/** The status findings for a LUN or share that was replaced. */
 final class RestoreFindings {
     private RestoreFindings() {}
 

@@ -105,7 +105,7 @@ final class ServedLuns {
         return states;
     }
 
-    /** False until the first probe after the agent's start or a rollback. */
+    /** Whether the running server is known. It is not until the first probe after the agent's start or a rollback. */
     boolean knowsServer() {
         return running.isPresent();
     }
@@ -124,7 +124,7 @@ final class ServedLuns {
         return files;
     }
 
-    /** Includes the LUNs that are being removed. */
+    /** The server's LUN files, including those of LUNs that are being removed. */
     private List<LunFile> known(IscsiServer server) throws HostException, IOException {
         List<LunFile> files = new ArrayList<>();
         for (Path mount : mounts(server).values()) {

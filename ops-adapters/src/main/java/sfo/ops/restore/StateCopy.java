@@ -150,7 +150,7 @@ final class StateCopy {
         };
     }
 
-    /** A write after the clock was set back does not count. */
+    /** Whether the modification time has gone back. A write after the clock was set back does not count. */
     private boolean wentBack(Path path) throws IOException {
         return micros(live.resolve(path)) < micros(saved.resolve(path)) && !wasLastWritten(live.resolve(path));
     }
@@ -161,7 +161,7 @@ final class StateCopy {
         return Objects.equals(times.get("lastModifiedTime"), times.get("ctime"));
     }
 
-    /** {@link Files#copy} keeps no more precision than this. */
+    /** The modification time in microseconds, which is the precision that {@link Files#copy} keeps. */
     private static long micros(Path file) throws IOException {
         return Files.getLastModifiedTime(file).to(TimeUnit.MICROSECONDS);
     }

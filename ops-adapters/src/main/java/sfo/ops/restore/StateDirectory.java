@@ -28,7 +28,7 @@ final class StateDirectory {
 
     private final Path point;
     private final Path home;
-    /** Exists from the mount until the release. */
+    /** A file that exists from the volume's mount until its release. */
     private final Path served;
 
     private final DirectoryEvents events;

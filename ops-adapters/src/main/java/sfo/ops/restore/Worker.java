@@ -17,7 +17,10 @@ import sfo.ops.api.HostException;
 /** Runs one guard's tasks in order, on a thread that callers can give up on when the volume hangs. */
 final class Worker {
     private static final Logger LOG = LoggerFactory.getLogger(Worker.class);
-    /** Lets a burst of changes end first. Recreating a file in the middle of {@code rm -r} would make that fail. */
+    /**
+     * The delay before a check, which lets a burst of changes end first. Recreating a file in the middle of {@code rm
+     * -r} would make that fail.
+     */
     private static final Duration DELAY = Duration.ofMillis(100);
 
     interface Task {
@@ -71,7 +74,7 @@ final class Worker {
                 call);
     }
 
-    /** For work that must not keep a group from being served or released. A failure is logged. */
+    /** Runs work that must not prevent a group from being served or released. A failure is only logged. */
     void attempt(Task task, Call call) {
         try {
             run(task, call);

@@ -46,7 +46,7 @@ public final class GroupServers {
 
     private static final Duration EXTENSION = Duration.ofSeconds(30);
     private static final Duration LONGEST_START = Duration.ofMinutes(15);
-    /** Each poll takes processor time that a starting server needs. */
+    /** The polling interval. A shorter one would take processor time from the starting server. */
     private static final Duration POLL = Duration.ofMillis(8);
 
     private static final Duration CONNECT = Duration.ofMillis(100);
@@ -397,7 +397,7 @@ public final class GroupServers {
     }
 
     /**
-     * Waits past the deadline for as long as the server's main process is working, as it is on an overloaded host.
+     * Waits beyond the deadline for as long as the server's main process is working, as it is on an overloaded host.
      * Returns the call with which to continue.
      */
     public Call whileBusy(Server server, Call call, Wait wait) throws HostException {
@@ -498,7 +498,7 @@ public final class GroupServers {
     }
 
     /**
-     * Ends every process of the server, waits until none is left, and removes its folder.
+     * Ends every process of the server, waits until none is left, and removes its directory.
      *
      * @param grace how long they may take to end by themselves before they are killed
      */

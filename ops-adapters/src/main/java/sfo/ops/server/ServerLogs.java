@@ -27,7 +27,7 @@ public final class ServerLogs {
 
     private ServerLogs() {}
 
-    /** The most telling lines of each log in a server's directory. */
+    /** The most relevant lines of each log in a server's directory. */
     public static String quote(Path directory) throws HostException {
         List<String> quotes = new ArrayList<>();
         for (Path file : RunFiles.list(directory).stream().sorted().toList()) {
@@ -40,7 +40,7 @@ public final class ServerLogs {
         return quotes.isEmpty() ? "the server logged nothing" : String.join("; ", quotes);
     }
 
-    /** A log can be larger than the agent's heap. */
+    /** Reads only the end of a log, which can be larger than the agent's heap. */
     private static String end(Path log) throws HostException {
         try (InputStream in = Files.newInputStream(log)) {
             in.skipNBytes(Math.max(0, Files.size(log) - BYTES));

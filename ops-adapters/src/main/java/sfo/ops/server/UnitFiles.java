@@ -13,7 +13,7 @@ import sfo.ops.exec.Exec;
 public final class UnitFiles {
     private static final Pattern REQUIRED = Pattern.compile(
             "(?m)^(?:ExecStart\\w*=\\{ path=(/.*?) ; .* ; ignore_errors=no|EnvironmentFiles=(/[^*?\\[\\n]*) \\(ignore_errors=no)");
-    /** With these, the unit has its own view of files, or may create them as it starts. */
+    /** Matches the settings with which a unit has its own view of the file system, or may create files as it starts. */
     private static final Pattern UNKNOWABLE = Pattern.compile("(?m)^(Root\\w+|Bind\\w+|ExecStartPre)=.");
 
     private UnitFiles() {}

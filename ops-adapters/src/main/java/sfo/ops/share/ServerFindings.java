@@ -25,7 +25,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 
-/** What the running SMB and NFS servers of a group mean for a move or a failover. */
+/** Reports how a move or a failover would affect the clients of a group's running SMB and NFS servers. */
 public final class ServerFindings {
     private final GroupServers servers;
 

@@ -27,7 +27,7 @@ final class ExportsReader {
     private static final Set<String> IMPLIED_OPTIONS =
             Set.of("", "sync", "no_subtree_check", "wdelay", "no_wdelay", "hide");
 
-    /** Options whose loss admits no further client. exportfs rejects an option that it does not know. */
+    /** Options that can be dropped without admitting more clients. exportfs rejects an option that it does not know. */
     private static final Pattern DROPPED = Pattern.compile(
             "async|nohide|(no)?crossmnt|subtree_check|(in)?secure_locks|(no_)?auth_nlm|nordirplus|(no_)?pnfs"
                     + "|security_label|(mp|mountpoint)(=.*)?|(fsid|replicas|reexport)=.+");

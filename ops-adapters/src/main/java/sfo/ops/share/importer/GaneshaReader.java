@@ -218,7 +218,10 @@ final class GaneshaReader {
         return new MountPaths(path, v4);
     }
 
-    /** In the order in which Ganesha matches clients: as written, then the export's own settings for all others. */
+    /**
+     * The grants, in the order in which Ganesha matches clients: as written, then the export's own settings for all
+     * others.
+     */
     private List<NfsGrant> grants(
             Block export, Map<String, String> inherited, MountPaths mounted, List<String> warnings) {
         List<Block> clients = export.blocks("client");

@@ -100,7 +100,7 @@ record NfsGrant(String client, Map<String, String> options, List<String> lost) {
         return common;
     }
 
-    /** Without the rules that can never apply, and without denials that no later rule would override. */
+    /** The client rules, omitting those that can never apply and denials that no later rule would override. */
     private static List<NfsClient> rules(List<NfsGrant> grants, Set<String> common, List<String> warnings) {
         Map<String, NfsClient> byHost = new LinkedHashMap<>();
         for (NfsGrant grant : grants) {

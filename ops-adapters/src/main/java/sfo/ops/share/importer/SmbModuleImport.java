@@ -44,7 +44,7 @@ final class SmbModuleImport {
 
     private static final Set<String> SNAPSHOTS = Set.of("shadow_copy", "shadow_copy2", "shadow_copy_zfs", "snapper");
 
-    /** These keep ACLs in the old server's database, or in a form that acl_xattr does not read. */
+    /** Modules that keep ACLs in the old server's database, or in a form that acl_xattr does not read. */
     private static final Set<String> OTHER_ACLS = Set.of("acl_tdb", "ixnas", "nfs4acl_xattr", "zfsacl");
 
     private SmbModuleImport() {}

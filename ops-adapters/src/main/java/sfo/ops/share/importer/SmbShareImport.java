@@ -34,7 +34,7 @@ final class SmbShareImport {
             SmbModules.MODULES,
             SmbSource.UNREAD);
 
-    /** Dropping one of these gives nobody more access. */
+    /** Settings that can be dropped without widening access. */
     private static final Pattern COSMETIC = Pattern.compile("comment|volume|fstype|(fruit|recycle|catia):.*");
 
     private final String name;

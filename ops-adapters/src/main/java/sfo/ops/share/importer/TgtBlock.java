@@ -30,7 +30,7 @@ final class TgtBlock {
     /** The values of each key, in the order of the file. */
     final Map<String, List<String>> settings = new TreeMap<>();
 
-    /** By kind and name. Blocks with the same kind and name are merged, as by tgt-admin. */
+    /** The nested blocks, by kind and name. Blocks with the same kind and name are merged, as by tgt-admin. */
     private final Map<List<String>, TgtBlock> blocks = new LinkedHashMap<>();
 
     /** The targets of include directives that matched no file. */
@@ -85,7 +85,7 @@ final class TgtBlock {
         }
     }
 
-    /** False for a syntax error. */
+    /** Parses one line. Returns false on a syntax error. */
     private static boolean take(String line, Deque<TgtBlock> open, Path file, SourceFiles sources) {
         TgtBlock block = open.element();
         Matcher start = OPEN.matcher(line);

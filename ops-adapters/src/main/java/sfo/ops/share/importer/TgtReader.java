@@ -19,7 +19,7 @@ import sfo.protocol.model.Invalid;
 record TgtReader(Path file, TargetImporter importer) {
     private static final List<String> STORES = List.of("backing-store", "direct-store");
 
-    /** These are imported, or make no difference to an initiator. */
+    /** Settings that are imported, or make no difference to an initiator. */
     private static final Set<String> HANDLED = Set.of(
             "backing-store",
             "direct-store",
@@ -31,7 +31,9 @@ record TgtReader(Path file, TargetImporter importer) {
             "allow-in-use",
             "controller_tid");
 
-    /** With another value, initiators would see other data or gain write access. */
+    /**
+     * The required values of settings. With any other value, initiators would see different data or gain write access.
+     */
     private static final Map<String, Set<String>> REQUIRED = Map.of(
             "driver", Set.of("iscsi"),
             "device-type", Set.of("disk"),
