@@ -16,7 +16,9 @@ public final class Invariants {
         }
     }
 
-    /** For a result that the product must reach by itself, where no other event tells when to check it. */
+    /**
+     * Asserts that the product reaches a result by itself within the limit. Use it when no event signals when to check.
+     */
     public static void holdsWithin(Duration limit, String description, Callable<Boolean> result) {
         if (!becomesTrue(limit, result)) {
             throw new AssertionError("still false after " + limit.toSeconds() + " s: " + description);

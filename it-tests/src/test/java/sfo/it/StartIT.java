@@ -16,7 +16,7 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.testing.LongTest;
 
-/** What an agent checks when it starts. */
+/** Tests an agent's startup checks. */
 @LongTest
 class StartIT extends Scenario {
     @BeforeEach

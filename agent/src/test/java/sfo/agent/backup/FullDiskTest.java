@@ -17,7 +17,7 @@ import sfo.protocol.model.BackupRef;
 import sfo.protocol.model.Inventory;
 import sfo.testing.HostTest;
 
-/** I8 on a disk that is full: a file system of 256 KiB, which only root can mount. */
+/** Tests I8 on a full 256 KiB file system, which only root can mount. */
 @Timeout(30)
 @HostTest
 class FullDiskTest {

@@ -419,7 +419,7 @@ public final class FakeOperations
         return act(new Requests.Planned(g, Requests.Planned.Kind.MOVE, to, dryRun, force), by, listener);
     }
 
-    /** What every handover would cost. */
+    /** The findings to report as the cost of any handover. */
     final List<Reason> costs = new ArrayList<>();
 
     @Override

@@ -76,7 +76,7 @@ public final class PublicInterface {
         for (String path : List.of("reference/settings", "reference/metrics", "operate/monitoring")) {
             String page = path.substring(path.indexOf('/') + 1);
             Path inFolder = sources.resolve("agent/docs/" + path + ".md");
-            // The manuals of 0.2.0 and earlier have no folders.
+            // The manuals of 0.2.0 and earlier have no subdirectories.
             Path file = Files.exists(inFolder) ? inFolder : sources.resolve("agent/docs/" + page + ".md");
             for (String line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
                 if (line.startsWith("| `")) {

@@ -23,7 +23,7 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.peer.GroupMessage;
 
-/** I1 when single messages are lost or journal writes fail. */
+/** Tests I1 when single messages are lost or journal writes fail. */
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(90)
 class HandOverTest {
@@ -174,7 +174,7 @@ class HandOverTest {
                 .until(() -> agents.known("b").state().claim().appliance().equals("a"));
     }
 
-    /** b serves; a is back and stands by. */
+    /** Fails over to b, and brings a back as the standby. */
     private void failedOver() throws Exception {
         failedOver(failover());
     }

@@ -38,7 +38,10 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.peer.Hello;
 import sfo.protocol.peer.PeerMessage;
 
-/** The group actors of two embedded appliances in this JVM, for faults that a cluster lacks: lost messages and journal errors. */
+/**
+ * The group actors of two embedded appliances in this JVM, for faults that the test cluster cannot inject: lost
+ * messages and journal errors.
+ */
 final class InProcessAgents implements AutoCloseable {
     static final String ADDRESS = "10.77.0.100";
     private static final String GATEWAY = "10.77.0.254";
@@ -141,13 +144,13 @@ final class InProcessAgents implements AutoCloseable {
         }
     }
 
-    /** It outlives the appliance's actors, as in an agent whose actor system restarts. */
+    /** The appliance's checksum service. It outlives the actors, as it does when an agent's actor system restarts. */
     ReplicaChecksums checksums(String appliance) {
         return checksums.computeIfAbsent(
                 appliance, from -> new ReplicaChecksums(from, (to, message) -> send(from, to, message)));
     }
 
-    /** Ends an appliance's agent; what it serves stays. */
+    /** Stops an appliance's agent, and leaves its resources running. */
     void stop(String appliance) {
         ActorRef<Object> agent = requireNonNull(agents.remove(appliance));
         kit(appliance).stop(agent);
@@ -179,7 +182,7 @@ final class InProcessAgents implements AutoCloseable {
         return known(appliance).standing();
     }
 
-    /** Who answers for the failover address on the wire. */
+    /** The appliances that answer on the failover address. */
     List<String> serving() throws IOException {
         return world.holders(ADDRESS).stream().map(World.Wire::appliance).toList();
     }
@@ -189,7 +192,7 @@ final class InProcessAgents implements AutoCloseable {
         Files.writeString(faults.resolve(resource), text);
     }
 
-    /** The next events of an actor of that appliance are not stored. */
+    /** Makes the next journal writes of one of the appliance's actors fail. */
     void failJournal(String appliance, String persistenceId, int times) {
         PersistenceTestKit.create(kit(appliance).system()).failNextNPersisted(persistenceId, times);
     }

@@ -41,7 +41,7 @@ import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.ServiceRun.Outcome;
 
-/** What is due is run, once, by whoever serves; what came of it is kept where the next one reads it. */
+/** The active appliance runs each due service once, and stores the result where its successor can read it. */
 @Timeout(60)
 class ServicesTest {
     private static final Duration SOON = Duration.ofSeconds(20);
@@ -50,7 +50,7 @@ class ServicesTest {
     private final Volume volume = new Volume();
     private final Set<String> silent = ConcurrentHashMap.newKeySet();
 
-    /** No service here compares them. */
+    /** A placeholder, because no service in these tests compares replicas. */
     private static final ReplicaComparer SIDES = new ReplicaComparer(
             "a",
             (group, volume, call) -> {
@@ -160,7 +160,7 @@ class ServicesTest {
         AutoService y = service("y", "pool", "0 3 * * *").enabled(true, MINUTE.minus(Duration.ofDays(9)));
         b.tell(serving(x, y));
         awaitLoaded(b, 2);
-        // whichever volume's history was read first
+        // The order depends on which volume's history was read first.
         await().atMost(SOON)
                 .until(() -> Stream.of("x", "y").anyMatch(name -> view(b, name).state() == ServiceState.RUNNING));
         String other = view(b, "x").state() == ServiceState.RUNNING ? "y" : "x";
@@ -302,7 +302,7 @@ class ServicesTest {
         return reply.orTimeout(10, TimeUnit.SECONDS).join().wrong().getOrDefault("g1", List.of());
     }
 
-    /** It may be what makes room. */
+    /** The run may be what frees space on the volume. */
     @Test
     void aVolumeThatIsFullStopsNoRunAndItIsSaid() {
         ActorRef<Services.Command> a = agent("a");
@@ -355,7 +355,7 @@ class ServicesTest {
                 .toList();
     }
 
-    /** What is on it outlives those who serve it. */
+    /** A fake volume whose content survives a change of the active appliance. */
     private static final class Volume implements ServiceRuns {
         final Map<String, ServiceHistory> histories = new ConcurrentHashMap<>();
         final List<String> did = new CopyOnWriteArrayList<>();

@@ -28,7 +28,7 @@ class DataDirectoryTest {
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContaining("another agent is running in " + data + " with pid "
                             + ProcessHandle.current().pid());
-            // the refused one must not have released the first one's lock
+            // The refused attempt must not have released the first lock.
             assertThatThrownBy(() -> DataDirectory.open(data)).isInstanceOf(StartRefused.class);
         }
         DataDirectory.open(data).close();

@@ -131,7 +131,7 @@ class MetricsTest {
         return new String(Metrics.render(seen), UTF_8);
     }
 
-    /** Without the quotes and the label {@code appliance}. */
+    /** The samples in the text, without quotes and without the {@code appliance} label. */
     private static List<String> samples(String text) {
         return text.replace("\"", "")
                 .replaceAll("appliance=[ab],?", "")

@@ -26,7 +26,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
     enum Kind {
         POWER_CUT,
         POWER_ON,
-        /** Also cuts the power. */
+        /** Erases the journal and cuts the power. */
         LOSE_JOURNAL,
         KILL_AGENT,
         /** Stops the agent in order. */

@@ -23,7 +23,7 @@ import sfo.protocol.model.Lease;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
-/** Reads what the agents print, and types the commands that it suggests, exactly as they are written. */
+/** A simulated administrator who reads the agents' output and runs the suggested commands verbatim. */
 final class Administrator {
     private static final long ANSWER_LIMIT = 200_000;
     private static final Pattern SUGGESTION = Pattern.compile("(?:\\bon ([a-z]),? )?run: sfo ([^;\\n]+)");

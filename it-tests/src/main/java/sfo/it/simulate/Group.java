@@ -112,7 +112,7 @@ final class Group {
         return seed >= World.FIRST_WITH_SHORT_LEASES ? 2 : 4;
     }
 
-    /** With a lease, fence devices or both. */
+    /** Enables automatic failover, with a lease, fence devices or both. */
     private static GroupDefinition automatic(GroupDefinition group, World world, long seed) {
         Optional<Lease> lease = Optional.of(new Lease(shortestLease(seed) + (int) (seed / 6 % 3)))
                 .filter(any -> seed % 3 != 1);

@@ -10,11 +10,12 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.MirrorState.Sync;
 
 /**
- * The last part of a schedule in which some appliances stay off. There must be a way out: the advice of the status leads to
- * served clients, and none of it is refused. The other appliances then return, and no override excuses a violation.
+ * The last part of a schedule in which some appliances stay off. Following the advice of the status must restore
+ * service, and no suggested command may be refused. The other appliances then return, and no override excuses a
+ * violation.
  */
 final class GuidedRecovery {
-    /** Longer than a permit, a lease and the slowest step. */
+    /** The time to settle, in milliseconds. It exceeds a permit, a lease and the slowest step. */
     static final long SETTLE = 60_000;
 
     private static final int MOST_COMMANDS = 15;

@@ -9,10 +9,10 @@ enum HealthFault {
     HUNG_DISK(Fault.Kind.DISK, true),
     DEAD_DAEMON(Fault.Kind.DAEMON, false),
     HUNG_DAEMON(Fault.Kind.DAEMON, true),
-    /** Until it is mounted again. */
+    /** The file system stays stopped until it is mounted again. */
     STOPPED_FILE_SYSTEM(Fault.Kind.VOLUME, false),
     HUNG_SERVER(Fault.Kind.SERVER, true),
-    /** No restart helps on this appliance. */
+    /** The server fails on this appliance, even after a restart. */
     BROKEN_SERVER(Fault.Kind.SERVER, false),
     DEAD_LINK(Fault.Kind.LINK, false),
     /** The server fails on every appliance. */

@@ -131,7 +131,8 @@ final class Host {
                 }
                 long later = half ? 400 : 0;
                 if (half && step.resource() instanceof Resource.OpenInterface) {
-                    // As StepRunner does, wait for the command and then look: a step that failed has not opened.
+                    // Like StepRunner, wait for the command and then inspect the resource, so a failed step has not
+                    // opened the address.
                     later = Math.max(
                             later, busyUntil.getOrDefault(step.resource().title(), 0L) - world.now());
                 }

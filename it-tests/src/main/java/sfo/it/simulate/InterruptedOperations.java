@@ -31,7 +31,7 @@ final class InterruptedOperations {
                 .toList();
     }
 
-    /** Returns about how many milliseconds it takes. */
+    /** Adds an operation, and returns its approximate duration in milliseconds. */
     private int operation() {
         switch (random.nextInt(6)) {
             case 0 -> {

@@ -12,7 +12,10 @@ import sfo.protocol.model.MirrorState.Sync;
  * The last part of a schedule with health faults: injects one into a settled group, which must be served again in time.
  */
 final class Liveness {
-    /** Three steps may each take half a minute here, as the import of a large pool does. */
+    /**
+     * The time limit for recovery, in milliseconds. Three steps may each take half a minute here, as the import of a
+     * large pool does.
+     */
     private static final long BOUND = 150_000;
 
     private Liveness() {}
@@ -73,7 +76,10 @@ final class Liveness {
         }
     }
 
-    /** After an operator's move, an appliance whose clock is an hour ahead sees the last handover as old, once. */
+    /**
+     * Counts the clocks that are an hour ahead. After an operator's move, each can once mistake the last handover for
+     * an old one.
+     */
     private static long clocksAhead(Group group) {
         Instant earliest = group.participants()
                 .map(participant -> participant.node.wall())

@@ -648,7 +648,7 @@ final class Participant {
         });
     }
 
-    /** What must hold whenever an automatic failover makes its claim. */
+    /** Checks the conditions that must hold whenever an automatic failover makes its claim. */
     private void checkAutomatic(SagaRequest.Open failover) {
         GroupDefinition known = state.definition().orElseThrow();
         AutoFailover setting = known.autoFailover().orElseThrow();
@@ -706,7 +706,7 @@ final class Participant {
 
     // --- operators
 
-    /** What {@code sfo status} is made from. */
+    /** The data from which {@code sfo status} is rendered. */
     GroupViews.Known status() {
         return MemberStatus.known(
                 me,

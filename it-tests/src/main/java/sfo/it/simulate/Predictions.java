@@ -15,7 +15,10 @@ import sfo.protocol.model.GroupDefinition;
  */
 final class Predictions {
     private static final int COMMANDS = 4;
-    /** Longer than a permit and a lease, after which a receiver without a majority would stop. */
+    /**
+     * How long service is watched after a command. It exceeds a permit plus a lease, after which a receiver without a
+     * majority would stop.
+     */
     private static final long WATCH = 30_000;
 
     /** @param effect what must be true of the active appliance if the command exits with 0 */

@@ -191,7 +191,7 @@ final class Saga {
         });
     }
 
-    /** What the rollback cannot remove is reported, and the simulated operator removes it. */
+    /** Reports the resources that the rollback cannot remove. The simulated operator then removes them. */
     private void adjustedBack(Plan from, Plan to, String why) {
         List<Step> added = Adjustment.between(from, to).revert();
         apply(

@@ -99,7 +99,7 @@ final class VolumeCopy {
                 String.valueOf(earlier));
     }
 
-    /** Daemons end with the power; what is on disk stays. */
+    /** Stops the daemons, and keeps the state on disk. */
     void powerCut() {
         if (role == Role.PRIMARY) {
             // A primary has no more data than its replica unless it was standalone.

@@ -29,7 +29,7 @@ final class World {
     static final long FIRST_WITH_ADMINISTRATOR = 8_000_000_000L;
     static final long FIRST_WITH_ORDERLY_STOPS = 9_000_000_000L;
     static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
-    /** Of every 500 automatic schedules, those from this one on start with agents that lack the vote. */
+    /** In each block of 500 automatic schedules, the first index whose agents start without the replica vote. */
     static final long WITH_TIMING_RULE = 400;
 
     static final long FIRST_WITH_UNITS_AND_DRILLS = FIRST_WITH_SPARES + WITH_UNITS_AND_DRILLS;

@@ -98,7 +98,7 @@ public final class Fuzz {
         return new String(input, StandardCharsets.UTF_8);
     }
 
-    /** What is admitted becomes a line of the peers file, which must load again. */
+    /** An accepted request becomes a line of the peers file, which must still load. */
     private static void joinRequest(byte[] input) throws IOException {
         Settings.Peer peer =
                 PeerRegistry.peer(Json.read(text(input), JoinRequest.class).appliance());

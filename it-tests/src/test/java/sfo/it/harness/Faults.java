@@ -6,7 +6,7 @@ public final class Faults {
 
     private Faults() {}
 
-    /** An agent was killed or frozen, with or without its appliance's power, or a network was cut. */
+    /** Counts one fault: a killed or frozen agent, a power cut or a network cut. */
     public static void happened() {
         SOFAR.set(SOFAR.get() + 1);
     }

@@ -27,7 +27,7 @@ import sfo.protocol.peer.PeerMessage;
 public final class TestAgent implements Part {
     private static final Logger log = LoggerFactory.getLogger("sfo.it.TestAgent");
 
-    /** What {@code say} sends. */
+    /** The message that the {@code say} command sends. */
     public record Word(String from, String word) implements PeerMessage {}
 
     private volatile boolean sagaIsOpen;

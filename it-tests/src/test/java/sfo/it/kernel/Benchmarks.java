@@ -10,7 +10,7 @@ import sfo.it.cluster.Unchecked;
 import sfo.it.cluster.machine.MachineNode;
 import sfo.protocol.json.Json;
 
-/** What the benchmarks on machines share. Only {@code it-tests/bin/vm-testbed} runs them. */
+/** Shared code of the benchmarks on virtual machines. Only {@code it-tests/bin/vm-testbed} runs them. */
 final class Benchmarks {
     private Benchmarks() {}
 

@@ -9,7 +9,7 @@ import sfo.it.cluster.Scenario;
 import sfo.it.harness.Reply;
 import sfo.testing.LongTest;
 
-/** How data gets onto managed DRBD, and the copies and repairs that keep it. */
+/** Tests bringing existing data onto managed DRBD, and the copies and repairs that protect it. */
 @LongTest
 class DrbdDataIT extends Scenario {
     private static final String RESTORE_DMSETUP = "mv /usr/sbin/dmsetup.real /usr/sbin/dmsetup";

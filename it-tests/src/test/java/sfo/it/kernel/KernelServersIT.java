@@ -23,7 +23,7 @@ import sfo.testing.LongTest;
 class KernelServersIT extends Scenario {
     private static final String EACH_SHARE = "for i in $(seq 20); do\n";
 
-    /** They use the same export number and ports as the group. */
+    /** Starts the standby's own servers, with the same export number and ports as the group. */
     private static final String START_OWN_SERVERS = """
             modprobe -a nfsd iscsi_target_mod
             mount -t configfs none /sys/kernel/config

@@ -74,7 +74,7 @@ final class Machines {
                 .formatted(device, offsetMebibytes));
     }
 
-    /** Of one MiB of the member's first disk. */
+    /** The checksum of one MiB of the member's first disk. */
     static String checksum(Node node, int offsetMebibytes) {
         return node.sh("dd if=%s of=/run/block bs=1M skip=%d count=1 iflag=direct; cksum /run/block"
                 .formatted(node.disk().device(), offsetMebibytes));

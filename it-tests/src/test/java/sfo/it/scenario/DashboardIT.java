@@ -60,7 +60,7 @@ class DashboardIT extends Scenario {
         browser.screenshot("standby");
     }
 
-    /** The drill is real. What a pair without systemd cannot have is added to the agent's answers. */
+    /** The drill is real. The spares and units, which this pair cannot have, are added to the agent's answers. */
     private void showsDrillsSparesAndUnits() throws IOException {
         browser.awaitText(PROTECTION, "Off", "Not scheduled");
         cluster.awaitReady(a);

@@ -47,7 +47,10 @@ import sfo.testing.LongTest;
 class DoneOrUndoneIT extends Scenario {
     /** The failure of this step is reported, and causes no rollback. */
     private static final String OPTIONAL = "auto-services";
-    /** The others only verify a state, which may hold although the step reports an error. */
+    /**
+     * The steps whose failure is tolerated. Except for the optional step, they only verify a state, which may hold
+     * despite the error.
+     */
     private static final Set<String> TOLERATED =
             Set.of("free-address", "answering-shares", "answering-targets", OPTIONAL);
 

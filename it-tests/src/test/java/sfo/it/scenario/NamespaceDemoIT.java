@@ -18,7 +18,7 @@ class NamespaceDemoIT extends DemoContract {
         NamespaceCluster.assumePossible();
     }
 
-    /** During the setup, while clients write, and during the failover. */
+    /** Interrupts the demo during its setup, while clients write, and during the failover. */
     @ParameterizedTest
     @LongTest
     @ValueSource(strings = {"both agents are up", "client started", "sfo failover"})

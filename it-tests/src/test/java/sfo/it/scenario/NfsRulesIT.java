@@ -18,11 +18,11 @@ import sfo.testing.LongTest;
 /** An imported exports file keeps its rules per client, its names and its mount paths across a failover. */
 @LongTest
 class NfsRulesIT extends Scenario {
-    /** In /etc/hosts as "client". */
+    /** The address of "client" in /etc/hosts. */
     private static final String LISTED = "10.77.0.50";
-    /** In DNS as build.example.com. */
+    /** The address of build.example.com in DNS. */
     private static final String BUILD = "10.77.0.51";
-    /** In DNS as desk.example.com. */
+    /** The address of desk.example.com in DNS. */
     private static final String DESK = "10.77.0.52";
 
     private static final String STRANGER = "10.77.0.53";

@@ -87,7 +87,7 @@ class PrometheusIT extends Scenario {
         until("Prometheus is ready", () -> client().succeeds(CURL + "http://127.0.0.1:9090/-/ready"));
     }
 
-    /** Long enough for the agent's periodic observation to see it. */
+    /** Runs a resync that lasts long enough for the agent's periodic observation to see it. */
     private void resyncSlowly() {
         a.sfo.must("cdp disable tank -y");
         a.sh("dd if=/dev/urandom of=" + TANK + "/changes bs=1M count=45 conv=fsync");

@@ -1,4 +1,4 @@
-/** Operators' stories, told on whole appliances. */
+/** Operator scenarios that run on complete appliances. */
 @NullMarked
 package sfo.it.scenario;
 

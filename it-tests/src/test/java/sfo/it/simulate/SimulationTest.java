@@ -35,7 +35,7 @@ import sfo.testing.LongTest;
 @LongTest
 class SimulationTest {
     private static final int SCHEDULES = Integer.getInteger("sfo.seeds", 300);
-    /** Fixed. CI also runs {@code it-tests/bin/simulate}, with other seeds for each commit. */
+    /** The first seed is fixed. CI also runs {@code it-tests/bin/simulate}, with other seeds for each commit. */
     private static final long FIRST = Long.getLong("sfo.seed", 1);
 
     private static final int SEARCH = 4000;

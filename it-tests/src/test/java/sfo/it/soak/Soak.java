@@ -39,7 +39,10 @@ public final class Soak implements Callable<Integer> {
         embedded
     }
 
-    /** What {@code --json} writes. Times in milliseconds; ratios are of the medians of the last rounds and the first. */
+    /**
+     * The {@code --json} output. Times are in milliseconds. Ratios compare the median of the last rounds with that of
+     * the first.
+     */
     private record Report(
             Mode mode,
             int rounds,

@@ -14,7 +14,7 @@ import sfo.protocol.model.AutoService.Selection;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AutoServices;
 
-/** Definitions for tests, and the step that lets them run. */
+/** Auto-service definitions for tests, and the resource that enables them. */
 public final class Services {
     static final String GROUP = "g1";
 

@@ -42,7 +42,7 @@ class SubvolumeScanTest extends Sandbox {
         assertThat(commands).hasValueLessThanOrEqualTo(forOne);
     }
 
-    /** Below the test's directory: the host may have others. */
+    /** The subvolumes below the test's directory. The host may have others. */
     private List<String> subvolumes(Path point) {
         Exec counted = new Exec(argv -> {
             commands.incrementAndGet();

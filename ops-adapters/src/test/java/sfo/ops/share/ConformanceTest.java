@@ -28,7 +28,10 @@ import sfo.protocol.model.ServerSettings;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** The test suites of Samba and libiscsi pass on a group's servers whatever they pass on plain ones with the same features. */
+/**
+ * Every test in Samba's and libiscsi's suites that passes on a plain server with the same features must also pass on a
+ * group's server.
+ */
 @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @LongTest
 @HostTest

@@ -147,7 +147,7 @@ class PlainClientTest {
         return ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(UnixDomainSocketAddress.of(socket));
     }
 
-    /** Takes one request line, sends the frames, closes; returns the line. */
+    /** Reads one request line, sends the frames and closes the connection. Returns the request line. */
     private static String serve(ServerSocketChannel server, String frames) {
         try (SocketChannel channel = server.accept()) {
             StringBuilder line = new StringBuilder();

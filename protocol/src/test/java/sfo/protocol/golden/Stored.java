@@ -315,7 +315,7 @@ public final class Stored {
                 .towards(new Terms(List.of("w"), Optional.of(new Lease(5))));
     }
 
-    /** With every kind of resource. */
+    /** A plan with every kind of resource. */
     public static Plan plan() {
         List<Resource> resources = List.of(
                 new Resource.PrimaryVolume("files", VOLUME, "b", CLAIM),

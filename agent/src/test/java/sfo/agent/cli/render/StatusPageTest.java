@@ -17,7 +17,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 
-/** What {@code sfo status} says, and does not say, on the active appliance a and on the standby b. */
+/** Tests what {@code sfo status} says, and does not say, on the active appliance a and on the standby b. */
 class StatusPageTest {
     private static final Claim CLAIM = new Claim(1, "a", "32e864eb00000000");
     private static final String EXPORT = "g1/tank/1-a-32e864eb/ea947015/-";

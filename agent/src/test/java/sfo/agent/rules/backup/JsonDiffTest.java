@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.protocol.json.Json;
 
-/** What {@code sfo backup diff} shows: a line for each difference, and no more. */
+/** Checks that {@code sfo backup diff} shows exactly one line per difference. */
 class JsonDiffTest {
     @ParameterizedTest
     @CsvSource(

@@ -22,7 +22,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Share.Protocol;
 
 class ImportRulesTest {
-    /** With volume tank, SMB share docs and NFS share home. */
+    /** A group with volume tank, SMB share docs and NFS share home. */
     private static final GroupDefinition GROUP = Sample.group();
 
     private static final List<Root> ROOTS = List.of(

@@ -17,11 +17,11 @@ import sfo.agent.rules.definition.Timetable.Key;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Invalid;
 
-/** What is due, what was missed, and what has to wait. */
+/** Tests the scheduling of due, missed and waiting runs. */
 class TimetableTest {
     private static final Instant NOON = Sample.NOON;
 
-    /** Defined a day ago. */
+    /** A service that was defined a day ago. */
     private static Entry entry(String name, String volume, String schedule, Instant lastStart) {
         AutoService service = Sample.scrub(name, volume, schedule, NOON.minus(Duration.ofDays(1)));
         return new Entry("files", service, Optional.of(lastStart), false, false);
@@ -137,7 +137,7 @@ class TimetableTest {
         assertThat(turn(first, elsewhere).start()).containsExactly(new Key("files", "first"), new Key("web", "second"));
     }
 
-    /** Three days of an hourly service are one run. */
+    /** An hourly service that missed three days of runs catches up with a single run. */
     @Test
     void catchesUpMissedRunsOnceAndSequentially() {
         Instant before = NOON.minus(Duration.ofDays(3));
@@ -151,7 +151,7 @@ class TimetableTest {
         assertThat(turn(daily, another, ran).look()).contains(NOON.plusSeconds(1800));
     }
 
-    /** Defined long ago. */
+    /** A service that was defined long ago. */
     private static Entry old(String name, String volume, String schedule, Instant lastStart) {
         AutoService service = Sample.scrub(name, volume, schedule, NOON.minus(Duration.ofDays(90)));
         return new Entry("files", service, Optional.of(lastStart), false, false);

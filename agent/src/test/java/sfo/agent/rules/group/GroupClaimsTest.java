@@ -22,7 +22,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.Hello;
 
-/** What a member concludes from heartbeats: I1 and I7. */
+/** Tests the conclusions that a member draws from heartbeats (I1 and I7). */
 class GroupClaimsTest {
     private static final Instant NOW = Instant.EPOCH;
     private static final Claim A3 = new Claim(3, "a", "third");

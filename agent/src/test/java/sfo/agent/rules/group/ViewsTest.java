@@ -31,7 +31,7 @@ import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** What operators are told, and with which exit code. */
+/** Tests the status and answers that operators see, and their exit codes. */
 class ViewsTest {
     private static final SagaState RUNNING = checkpointed(opened(Kind.FAILOVER, step("one")));
 

@@ -192,7 +192,7 @@ class PlannerTest {
                         """);
     }
 
-    /** I6: whatever is in a group, an open comes after every other step. */
+    /** I6: in any group, an interface opens only after every other step. */
     @Test
     void everyOpenWaitsForEverythingElse() {
         for (List<Share> shares : List.of(List.<Share>of(), List.of(smb("s", 1)), List.of(smb("s", 1), nfs("n", 2)))) {

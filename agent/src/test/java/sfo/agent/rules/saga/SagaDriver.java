@@ -200,7 +200,7 @@ final class SagaDriver {
         decide();
     }
 
-    /** As the actor does: every decision is stored before anything acts. */
+    /** Stores each decision before its effects run, as the actor does. */
     private void decide() {
         List<Act> begun = new ArrayList<>();
         boolean moved = true;

@@ -249,7 +249,7 @@ final class Clients implements AutoCloseable {
         int size = change == Change.ISCSI_WRITE_SAME ? (5 << 20) + 512 * random.nextInt(100) : 1 << 16;
         String url = "iscsi://" + ADDRESS + "/" + IscsiTarget.iqn("g1", "vm") + "/1";
         int pattern = 1 + random.nextInt(100);
-        // What is zeroed must not be zero before, and what follows it must stay.
+        // The range must hold data before it is zeroed, and the data after it must not change.
         run(
                 "qemu-io",
                 "-f",

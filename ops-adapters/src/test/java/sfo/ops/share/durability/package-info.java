@@ -1,4 +1,4 @@
-/** Checks that the changes which real clients were told are done survive a power cut. */
+/** Checks that every change acknowledged to a real client survives a power cut. */
 @NullMarked
 package sfo.ops.share.durability;
 

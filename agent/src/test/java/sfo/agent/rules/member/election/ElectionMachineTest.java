@@ -21,7 +21,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage;
 
-/** Each condition for a vote, broken alone. The voter is b and the candidate c; a was active. */
+/** Violates each condition for a vote in turn. The voter is b and the candidate c; a was active. */
 class ElectionMachineTest {
     private static final GroupDefinition GROUP = Voting.group(Voting.witness(5));
     private static final Claim PROPOSED = Sample.claim(2, "c");
