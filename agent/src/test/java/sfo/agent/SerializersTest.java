@@ -48,7 +48,7 @@ class SerializersTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("types")
-    void carriesIt(Class<?> type) throws Exception {
+    void roundTripsGoldenFile(Class<?> type) throws Exception {
         Object value = Json.read(Files.readString(file(type)), type);
         Serialization serialization = SerializationExtension.get(KIT.system());
         byte[] bytes = serialization.serialize(value).get();

@@ -53,7 +53,7 @@ class BackupVaultTest {
     }
 
     @Test
-    void aFlippedBitAnywhereIsFoundAndTheOlderOneIsUsed() throws Exception {
+    void detectsAnyFlippedBitAndUsesOlderBackup() throws Exception {
         BackupVault own = open("a");
         BackupRef older = own.make(FIRST, false, Optional.empty()).orElseThrow().ref();
         BackupRef newer =
@@ -171,7 +171,7 @@ class BackupVaultTest {
     }
 
     @Test
-    void aCertificateOfAnotherApplianceDoesNotSign() throws Exception {
+    void rejectsSignatureOfAnotherAppliance() throws Exception {
         BackupVault other = new BackupVault(Samples.settings("a", dir.resolve("x"), pki.of("b")), NOON, told::add);
         assertThatThrownBy(() -> other.make(FIRST, true, Optional.empty()))
                 .isInstanceOf(BadBackup.class)

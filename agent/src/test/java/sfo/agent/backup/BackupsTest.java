@@ -233,7 +233,7 @@ class BackupsTest {
     }
 
     @Test
-    void aPeerThatWasAwayGetsTheNewestOnly() throws Exception {
+    void returningPeerReceivesOnlyNewestBackup() throws Exception {
         startA(RARELY, pki);
         startB();
         a().has(inventory(1));
@@ -271,7 +271,7 @@ class BackupsTest {
     }
 
     @Test
-    void aRestartedApplianceGoesOnCounting() throws Exception {
+    void sequenceNumbersContinueAfterRestart() throws Exception {
         startA(RARELY, pki);
         startB();
         a().has(inventory(1));

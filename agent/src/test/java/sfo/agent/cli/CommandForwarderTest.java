@@ -104,7 +104,7 @@ class CommandForwarderTest {
                 "share create other s --smb",
                 "share create --bad"
             })
-    void otherCommandsStayHere(String line) {
+    void otherCommandsRunLocally(String line) {
         type(FakeConsole.script(), line);
         assertThat(sent).isEmpty();
     }

@@ -202,7 +202,7 @@ class CommandRunnerTest {
             backup show a x1                        | "x1"                    | sfo backup list
             group                                   | expected one of         | create
             """)
-    void badValueIsNamedWithWhatWasExpected(String typed, String value, String expected) {
+    void errorNamesBadValueAndExpectation(String typed, String value, String expected) {
         assertThat(script.types(agent, typed)).isEqualTo(2);
         assertThat(script.err.toString()).contains(value).contains(expected).contains("See: sfo ");
         assertThat(agent.asked).isEmpty();
@@ -219,7 +219,7 @@ class CommandRunnerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"failover g1 --plan x --json", "nonsense --json", "group destroy g1 --json"})
-    void errorsAreJsonTooOnOneLine(String typed) throws Exception {
+    void printsErrorsAsOneJsonLine(String typed) throws Exception {
         assertThat(script.types(agent, typed)).isEqualTo(2);
         assertThat(script.err.toString()).isEmpty();
         assertThat(script.out.toString().strip()).doesNotContain("\n");
@@ -228,7 +228,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void statusAsJsonIsTheRecord() {
+    void statusAsJsonMatchesStatusView() {
         assertThat(script.types(agent, "status --json")).isZero();
         Views.StatusView read = Json.read(script.out.toString(), Views.StatusView.class);
         assertThat(read.groups()).isEqualTo(agent.groups);
@@ -438,7 +438,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void soIsADataset() {
+    void aDatasetIsAsynchronousAndHasNoSize() {
         script.types(agent, "cdp create g1/home --zfs tank/vm/home");
         assertThat(agent.asked)
                 .containsExactly(new Requests.NewVolume(
@@ -585,7 +585,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void targetsAreListedWithTheirDisks() throws Exception {
+    void listsTargetsWithTheirLuns() throws Exception {
         assertThat(script.types(agent, "target list g1")).isZero();
         assertThat(script.out.toString()).contains("vm", "10G", "tank/luns/vm-1");
         FakeConsole json = FakeConsole.script();
@@ -709,7 +709,7 @@ class CommandRunnerTest {
     }
 
     @Test
-    void defectOfTheAgentIsShownAsSuch() {
+    void reportsAgentDefectAsInternalError() {
         agent.outcome = CompletableFuture.failedFuture(new NullPointerException("boom"));
         assertThat(script.types(agent, "undo g1")).isEqualTo(5);
         assertThat(script.err.toString())

@@ -96,7 +96,7 @@ class SharedSettingsCommandsTest {
     }
 
     @Test
-    void anApplianceThatLacksTheSettingsNeedsAttentionAndTheTokenIsStillShown() throws IOException {
+    void reportsUnsynchronizedApplianceAndStillShowsToken() throws IOException {
         agent.shared.problemOfA = "timed out";
         assertThat(body("dashboard set --remote on", 5).path("readToken").asText())
                 .isNotEmpty();

@@ -249,7 +249,7 @@ class ControlServerTest {
     }
 
     @Test
-    void longAnswerReachesAReaderWhole() throws Exception {
+    void deliversLongOutputCompletely() throws Exception {
         String text = "word ".repeat(200_000) + "end";
         agent.outcome = CompletableFuture.completedFuture(Answer.done(text));
         try (SocketChannel channel = send(connect(), "{\"argv\":[\"resolve\",\"g1\"]}\n")) {
@@ -292,7 +292,7 @@ class ControlServerTest {
     }
 
     @Test
-    void socketOfADeadAgentIsReplacedAndThatOfALiveOneIsNot() throws Exception {
+    void replacesSocketOnlyIfItsAgentIsDead() throws Exception {
         assertThatThrownBy(() -> ControlServer.start(socket, () -> agent, SMALL))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(socket.toString())

@@ -64,7 +64,7 @@ class SagaEventsTest {
     }
 
     @Test
-    void aFailoverAndItsUndoAreReadAsTheyWereWritten() {
+    void failoverAndUndoEventsRoundTrip() {
         assertThat(first(new FailoverSaga.Submit(new SagaRequest.Open(
                         SagaEvent.Kind.FAILOVER,
                         new Plan("files", "b", "a", List.of(ONE, OPEN)),

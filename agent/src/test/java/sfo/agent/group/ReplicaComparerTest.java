@@ -77,7 +77,7 @@ class ReplicaComparerTest {
     }
 
     @Test
-    void allPiecesAreComparedToTheLast() throws Exception {
+    void comparesEveryPiece() throws Exception {
         pieces(2 * ReplicaComparer.AT_ONCE + 3);
         assertThat(compare()).isEqualTo("identical on a and b (checksums of 35 chunks compared)");
         assertThat(asked).isEqualTo(3);
@@ -89,7 +89,7 @@ class ReplicaComparerTest {
     }
 
     @Test
-    void aWriteThatArrivesMeanwhileIsNoDamage() throws Exception {
+    void concurrentWriteIsNotReportedAsDamage() throws Exception {
         pieces(ReplicaComparer.AT_ONCE);
         here.set(3, 77L);
         ReplicaComparer late = new ReplicaComparer(
@@ -111,7 +111,7 @@ class ReplicaComparerTest {
     }
 
     @Test
-    void whatBreaksOffMeanwhileProvesNothing() throws Exception {
+    void interruptedComparisonIsInconclusive() throws Exception {
         pieces(4);
         assertThat(sides().comparable("g1", TANK)).isTrue();
         ReplicaComparer broken = new ReplicaComparer(

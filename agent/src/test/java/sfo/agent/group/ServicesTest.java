@@ -126,7 +126,7 @@ class ServicesTest {
     }
 
     @Test
-    void whatIsDueRunsInItsMinuteAndOnlyOnceThoughAnotherTakesOver() {
+    void runsDueServiceOnceDespiteTakeover() {
         AutoService due = service("due", "tank", "0 12 * * *");
         ActorRef<Services.Command> a = agent("a");
         a.tell(serving(due, service("later", "tank", "0 13 * * *")));
@@ -147,7 +147,7 @@ class ServicesTest {
     }
 
     @Test
-    void whatItsHolderMissedRunsAtTheNextOneByOne() {
+    void successorCatchesUpMissedRunsSequentially() {
         for (String name : List.of("x", "y")) {
             volume.histories.put(
                     name,
@@ -176,7 +176,7 @@ class ServicesTest {
     }
 
     @Test
-    void aRunThatFailsIsKeptAndShownAndItsOperatorToldSo() {
+    void recordsAndReportsFailedRun() {
         ActorRef<Services.Command> a = agent("a");
         a.tell(serving(service("s", "tank", "0 13 * * *")));
         awaitLoaded(a, 1);
@@ -205,7 +205,7 @@ class ServicesTest {
     }
 
     @Test
-    void twoOperatorsNeverRunTwoOnOneVolume() {
+    void neverRunsTwoManualRunsOnOneVolume() {
         ActorRef<Services.Command> a = agent("a");
         a.tell(serving(service("s", "tank", "0 13 * * *"), service("t", "tank", "0 13 * * *")));
         awaitLoaded(a, 2);
@@ -220,7 +220,7 @@ class ServicesTest {
     }
 
     @Test
-    void aServiceThatPointsAtADeadApplianceIsSuspendedAndShownUntilThatAnswers() {
+    void suspendsServiceUntilItsDestinationResponds() {
         silent.add("vault");
         AutoService due = new AutoService(
                 "offsite",
@@ -254,7 +254,7 @@ class ServicesTest {
     }
 
     @Test
-    void aSyncByStreamsGoesOnFromTheLastSnapshotThatIsOnBothSidesWhoeverSentIt() {
+    void streamSyncContinuesFromNewestCommonSnapshot() {
         AutoService offsite = new AutoService(
                 "offsite",
                 Kind.SYNC,
@@ -304,7 +304,7 @@ class ServicesTest {
 
     /** The run may be what frees space on the volume. */
     @Test
-    void aVolumeThatIsFullStopsNoRunAndItIsSaid() {
+    void runsOnFullVolumeAndReportsIt() {
         ActorRef<Services.Command> a = agent("a");
         a.tell(serving(service("s", "tank", "0 13 * * *")));
         awaitLoaded(a, 1);
@@ -319,7 +319,7 @@ class ServicesTest {
     }
 
     @Test
-    void whatIsKnownOfItsRunsIsReadOrItIsSaidWhyNotAndNothingRuns() {
+    void reportsUnreadableHistoryAndRunsNothing() {
         volume.damaged = true;
         ActorRef<Services.Command> a = agent("a");
         a.tell(serving(service("s", "tank", "0 12 * * *")));
@@ -334,7 +334,7 @@ class ServicesTest {
     }
 
     @Test
-    void aRunThatIsTakenAwayIsNoFailureAndNothingIsWrittenOfIt() {
+    void revokedRunIsNotRecordedAsFailure() {
         ActorRef<Services.Command> a = agent("a");
         a.tell(serving(service("s", "tank", "0 13 * * *")));
         awaitLoaded(a, 1);

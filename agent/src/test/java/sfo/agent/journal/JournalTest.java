@@ -57,7 +57,7 @@ class JournalTest {
     }
 
     @Test
-    void aFlippedBitIsFoundCopiedAsideRepairedAndRememberedUntilAcknowledged() throws IOException {
+    void repairsFlippedBitKeepsCopyAndWarnsUntilAcknowledged() throws IOException {
         Path log = damagedLog();
         byte[] damaged = Files.readAllBytes(log);
 
@@ -88,7 +88,7 @@ class JournalTest {
     }
 
     @Test
-    void anEventThatOnlyANewerVersionKnowsIsNamedAndLeftAlone() throws IOException {
+    void reportsAndPreservesEventOfNewerVersion() throws IOException {
         Journal.check(data, "a", false);
         store(7, GroupEvent.Released.class.getName());
         assertThat(Journal.check(data, "a", false)).isEmpty();

@@ -22,7 +22,7 @@ class ArrivalsTest {
     }
 
     @Test
-    void doesNotAwaitOneThatWasUp() {
+    void doesNotAwaitApplianceThatWasUp() {
         arrivals.onObserved(List.of(member("a", "up")), List.of(), 0);
         arrivals.onObserved(List.of(member("a", "unreachable")), List.of("a"), 1_000);
 
@@ -30,7 +30,7 @@ class ArrivalsTest {
     }
 
     @Test
-    void awaitsOneThatWasOnlyLookingForACluster() {
+    void awaitsApplianceThatWasStillJoining() {
         arrivals.onObserved(List.of(member("a", "joining")), List.of(), 0);
         arrivals.onObserved(List.of(member("a", "absent")), List.of("a"), 1_000);
 

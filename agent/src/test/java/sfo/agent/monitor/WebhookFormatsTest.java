@@ -110,7 +110,7 @@ class WebhookFormatsTest {
     }
 
     @Test
-    void textStaysText() throws IOException {
+    void messageTextIsNotInterpretedAsMarkup() throws IOException {
         JsonNode slack = send("slack", MARKUP);
         assertThat(slack.path("text").asText()).doesNotContain("<", ">").contains("&lt;!channel&gt;", "&amp; Größe");
         assertThat(slack.path("mrkdwn").asBoolean(true)).isFalse();

@@ -90,7 +90,7 @@ class KeysTest {
     }
 
     @Test
-    void aMissingFileIsNamedWithWhatToDo() throws IOException {
+    void reportsMissingFileWithRemedy() throws IOException {
         Files.delete(folder.resolve("a.crt"));
         refused("a").hasMessageContaining("a.crt does not exist").hasMessageContaining("sfo agent keys");
     }

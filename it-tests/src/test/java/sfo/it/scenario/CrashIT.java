@@ -45,7 +45,7 @@ class CrashIT {
 
     @TestFactory
     @Execution(ExecutionMode.CONCURRENT)
-    Stream<DynamicTest> killedAnywhereItIsDoneOrUndone() {
+    Stream<DynamicTest> completesOrRollsBackAtEveryCrashPoint() {
         List<JsonNode> plan = new ArrayList<>();
         pool.run(cluster -> plan.addAll(addResources(cluster)));
         return CrashRound.tests(

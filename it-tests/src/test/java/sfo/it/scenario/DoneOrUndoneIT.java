@@ -215,7 +215,7 @@ class DoneOrUndoneIT extends Scenario {
     @TestFactory
     @LongTest
     @Execution(SAME_THREAD)
-    Stream<DynamicTest> killedAnywhereItIsDoneOrUndone() {
+    Stream<DynamicTest> completesOrRollsBackAtEveryCrashPoint() {
         AtomicBoolean failed = new AtomicBoolean();
         return CrashRound.tests(b.sfo.plan(), 1, round -> {
             assumeFalse(failed.getAndSet(true), "an earlier round failed on these hosts");

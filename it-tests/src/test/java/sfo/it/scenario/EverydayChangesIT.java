@@ -57,7 +57,7 @@ class EverydayChangesIT extends Scenario {
     private final Random random = new Random(SEED);
 
     @Test
-    void readinessAndDryRunsKeepTheirPromise() {
+    void checksAndDryRunsPredictTheOutcome() {
         serve(localServers());
         System.out.println("sfo.everyday.seed=" + SEED);
         writeLetter(a, "data");

@@ -34,7 +34,7 @@ class ReturnsOnHostsIT extends Scenario {
     }
 
     @Test
-    void isolatedAndThenWithAJournalFromBeforeThatFailover() {
+    void homeReturnsIsolatedAndThenWithOutdatedJournal() {
         a.killAgent();
         inDataDirectory("cp -a journal ../old-journal");
         a.start();
@@ -55,7 +55,7 @@ class ReturnsOnHostsIT extends Scenario {
     }
 
     @Test
-    void isolatedAndWithoutAJournal() {
+    void homeReturnsIsolatedWithoutJournal() {
         assertSafeReturn(() -> {
             b.sfo.must("failover demo");
             inDataDirectory("rm -r journal");
@@ -68,7 +68,7 @@ class ReturnsOnHostsIT extends Scenario {
 
     @ParameterizedTest
     @ValueSource(ints = {1, -1})
-    void withItsClockAnHourOff(int hours) {
+    void homeReturnsWithClockAnHourOff(int hours) {
         WallClock.assumePossible();
         assertSafeReturn(() -> {
             b.sfo.must("failover demo");
@@ -80,7 +80,7 @@ class ReturnsOnHostsIT extends Scenario {
     }
 
     @Test
-    void duringTheFailover() {
+    void homeReturnsDuringFailover() {
         assertSafeReturn(() -> {
             b.failStep("group-host", "hang-ms 8000");
             CompletableFuture<Reply> failover = b.sfo.begin("failover demo");

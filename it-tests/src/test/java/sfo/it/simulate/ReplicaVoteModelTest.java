@@ -25,7 +25,7 @@ class ReplicaVoteModelTest {
     Path directory;
 
     @Test
-    void noReplicaThatLacksAWriteIsElected() throws Exception {
+    void neverElectsReplicaWithMissingWrites() throws Exception {
         assertThat(search("CORRECT")).contains("errors: 0").doesNotContain("too small", "Search not completed");
     }
 

@@ -292,7 +292,7 @@ class SimulationTest {
 
     /** Shows that simulated moves complete; the invariants would also hold if every one were refused. */
     @Test
-    void plannedActionsTakeAGroupAroundItsMembersAndHome() {
+    void movesGroupThroughAllMembersAndBackHome() {
         List<Action> actions = List.of(
                 new Action(5_000, Action.Kind.MOVE, 1, 1, 0),
                 new Action(65_000, Action.Kind.MOVE, 1, 2, 0),

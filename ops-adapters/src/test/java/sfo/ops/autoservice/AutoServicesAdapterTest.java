@@ -114,7 +114,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     }
 
     @Test
-    void aChangeEndsWhatItChangesAndNothingElse() throws Exception {
+    void changeStopsOnlyAffectedServices() throws Exception {
         VolumeServices host = services();
         CompletableFuture<String> run = begin(host);
         host.adapter().apply(letting(SCRUB, SNAP), call());
@@ -125,7 +125,7 @@ class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     }
 
     @Test
-    void anotherHostsRunsOnTheSameMachineAreItsOwn() throws Exception {
+    void ignoresRunsOfAnotherHostOnSameMachine() throws Exception {
         CompletableFuture<String> run = begin(services());
         VolumeServices other = new VolumeServices(dir.resolve("run-of-b"), EXEC, folder);
         Services.let(other.adapter(), SCRUB);

@@ -38,7 +38,7 @@ class BtrfsServicesTest extends Sandbox {
     }
 
     @Test
-    void aSnapshotKeepsWhatWasThereAndCannotBeWrittenTo() throws Exception {
+    void snapshotPreservesContentAndIsReadOnly() throws Exception {
         AutoService snap = Services.let(host.adapter(), Services.of(Kind.SNAP));
         assertThat(host.snapshots(GROUP, snap, call())).isEmpty();
         Files.writeString(mount.resolve("f"), "then");
@@ -61,7 +61,7 @@ class BtrfsServicesTest extends Sandbox {
     }
 
     @Test
-    void aScrubReadsAllAndFindsDamage() throws Exception {
+    void scrubReadsAllDataAndFindsDamage() throws Exception {
         AutoService scrub = Services.let(host.adapter(), Services.of(Kind.SCRUB));
         Files.writeString(mount.resolve("f"), RECORD.repeat(2000));
         run("btrfs", "filesystem", "sync", mount);
@@ -75,7 +75,7 @@ class BtrfsServicesTest extends Sandbox {
     }
 
     @Test
-    void aStreamSendsWhatChangedSinceTheLastOneAndWhatIsHalfThereIsNotCounted() throws Exception {
+    void sendsIncrementallyAndIgnoresPartialSnapshot() throws Exception {
         Path there = mountNew("back", "btrfs", 128);
         Path copies = Files.createDirectories(there.resolve("copies"));
         AutoService sync = startSync("btrfs://" + copies, false);
@@ -113,7 +113,7 @@ class BtrfsServicesTest extends Sandbox {
     }
 
     @Test
-    void aSyncIsOfOneMomentAndLeavesNoSnapshotBehind() throws Exception {
+    void syncIsConsistentAndRemovesItsSnapshot() throws Exception {
         assumeTrue(VolumeServices.lacks().isEmpty(), "needs rsync");
         Path there = Files.createDirectories(dir.resolve("there"));
         AutoService sync = startSync(there.toString(), true);

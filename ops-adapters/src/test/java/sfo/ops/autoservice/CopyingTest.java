@@ -66,7 +66,7 @@ class CopyingTest extends Sandbox {
     }
 
     @Test
-    void aSyncMakesTheDestinationEqualAndTakesNothingOfTheProductsOwn() throws Exception {
+    void syncUpdatesDestinationAndExcludesAgentFiles() throws Exception {
         file("data/a", "one", then);
         file("data/b c", "two", then);
         AutoService sync = let(Kind.SYNC, "", false, Selection.NONE);
@@ -166,7 +166,7 @@ class CopyingTest extends Sandbox {
     }
 
     @Test
-    void aDestinationThatIsNotThereOrInsideIsRefused() throws Exception {
+    void refusesMissingOrNestedDestination() throws Exception {
         AutoService sync = let(Kind.SYNC, "", false, Selection.NONE);
         host.check(GROUP, sync, call());
         Files.delete(there);

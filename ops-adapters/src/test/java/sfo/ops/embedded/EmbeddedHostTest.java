@@ -84,7 +84,7 @@ class EmbeddedHostTest {
     }
 
     @Test
-    void aThousandSharesAndAThousandDisksAnswer() throws Exception {
+    void servesAThousandSharesAndLuns() throws Exception {
         pair.startOnA();
         Map<String, String> mounts =
                 Map.of("tank", pair.a.mountPoint(GROUP, "tank").toString());
@@ -133,7 +133,7 @@ class EmbeddedHostTest {
     }
 
     @Test
-    void aHandleOpenedBeforeThePowerCutGoesOnAfterTheFailover() throws Exception {
+    void openHandleSurvivesFailover() throws Exception {
         pair.startOnA();
         EmbeddedClient.Handle handle = pair.handle();
         handle.write(0, bytes("acknowledged"));
@@ -148,7 +148,7 @@ class EmbeddedHostTest {
     }
 
     @Test
-    void anAddressThatAnotherApplianceServesIsNotFreeAndDoesNotOpenTwice() throws Exception {
+    void refusesAddressServedByAnotherAppliance() throws Exception {
         pair.startOnA();
         Resource free = new Resource.FreeAddress(GROUP, definition(), "b");
         assertThatThrownBy(() -> apply(pair.b, free))

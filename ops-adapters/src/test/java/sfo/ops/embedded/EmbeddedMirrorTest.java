@@ -54,7 +54,7 @@ class EmbeddedMirrorTest {
     }
 
     @Test
-    void aWriteIsOnBothSidesWhenItReturns() throws Exception {
+    void completedWriteIsOnBothReplicas() throws Exception {
         assertThat(Files.readString(file("b"))).isEqualTo("first");
         assertThat(state(pair.a).role()).isEqualTo(Role.PRIMARY);
         assertThat(state(pair.b).role()).isEqualTo(Role.SECONDARY);
@@ -66,7 +66,7 @@ class EmbeddedMirrorTest {
     }
 
     @Test
-    void aBrokenLinkLeavesThePrimarySoloAndTheReplicaLostAndBothRememberIt() throws Exception {
+    void bothReplicasRecordBrokenLink() throws Exception {
         Instant cut = Instant.now();
         pair.world.cutLink("a", "b");
         pair.handle().write(0, bytes("alone"));
@@ -83,7 +83,7 @@ class EmbeddedMirrorTest {
     }
 
     @Test
-    void aPrimaryWhosePolicyIsToBlockTakesNoWriteWithoutItsReplica() throws Exception {
+    void blockingPrimaryAcceptsNoWriteWithoutReplica() throws Exception {
         Volume blocking = volume(Volume.LinkLoss.BLOCK);
         Claim next = new Claim(2, "a", "again");
         apply(pair.a, new Resource.PrimaryVolume(GROUP, blocking, "a", next));
@@ -113,7 +113,7 @@ class EmbeddedMirrorTest {
 
     /** A revert writes two files, so it is not atomic. */
     @Test
-    void aRevertThatWasCutOffBetweenItsRecordsIsCompletedByTheNext() throws Exception {
+    void repeatedRevertCompletesInterruptedOne() throws Exception {
         pair.world.cutLink("a", "b");
         Resource.PrimaryVolume promoted = new Resource.PrimaryVolume(GROUP, volume(), "b", EmbeddedPair.B2);
         Adapter<Resource.PrimaryVolume> adapter = pair.b.mirror().primary();
@@ -248,7 +248,7 @@ class EmbeddedMirrorTest {
     }
 
     @Test
-    void syncedIsBelievedOnlyForTheClaimOfALiveExport() throws Exception {
+    void acceptsSyncedOnlyUnderClaimOfOpenExport() throws Exception {
         assertThatThrownBy(() -> pair.b.mirror().targetSynced(GROUP, volume(), B2, "link", call()))
                 .hasMessageContaining("no export \"link\" for claim 2-b-two");
         String link = state(pair.a).link();
@@ -258,7 +258,7 @@ class EmbeddedMirrorTest {
     }
 
     @Test
-    void writesThatOnlyTheFormerPrimaryHasAreKeptWhenItIsOverwritten() throws Exception {
+    void resyncSavesDivergedWritesOfFormerPrimary() throws Exception {
         pair.world.cutLink("a", "b");
         pair.handle().write(0, bytes("alone"));
         pair.world.cutPower("a");
@@ -273,7 +273,7 @@ class EmbeddedMirrorTest {
     }
 
     @Test
-    void aResyncThatItsAgentDidNotFinishIsFinishedByTheNextOne() throws Exception {
+    void restartedAgentCompletesInterruptedResync() throws Exception {
         pair.world.cutLink("a", "b");
         pair.handle().write(0, bytes("alone"));
         pair.world.mendLink("a", "b");

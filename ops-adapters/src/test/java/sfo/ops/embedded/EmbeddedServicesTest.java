@@ -73,7 +73,7 @@ class EmbeddedServicesTest {
     }
 
     @Test
-    void aSnapshotAndItsHistoryAreOnBothSides() throws Exception {
+    void snapshotAndHistoryReachBothReplicas() throws Exception {
         AutoService snap = let(service(Kind.SNAP, "", Selection.NONE));
         runs.snapshot(GROUP, snap, "s-1", call());
         pair.handle().write(0, EmbeddedPair.bytes("later"));
@@ -96,7 +96,7 @@ class EmbeddedServicesTest {
 
     @Test
     @HostTest
-    void aFileThatMovesIsGoneFromBothSides() throws Exception {
+    void tieredFileIsRemovedFromBothReplicas() throws Exception {
         assumeTrue(VolumeServices.lacks().isEmpty(), "needs rsync");
         for (Path side : List.of(onA(), onB())) {
             Files.setLastModifiedTime(side.resolve("data/file"), FileTime.from(OLD));

@@ -38,7 +38,7 @@ class LeasesTest {
     private static final long MINUTE = Duration.ofMinutes(1).toNanos();
 
     @Test
-    void nobodyAnswersOnceTheLeaseHasRunOutThoughTheInterfaceIsOpen(@TempDir Path folder) throws Exception {
+    void expiredLeaseSilencesOpenInterface(@TempDir Path folder) throws Exception {
         EmbeddedHost host = EmbeddedHost.open(folder, "a", "127.0.0.1", List.of(), () -> {});
         World world = World.at(folder);
         host.passUntil(GROUP, System.nanoTime() + MINUTE, call());
@@ -54,7 +54,7 @@ class LeasesTest {
     }
 
     @Test
-    void aLeaseThatWasNeverGrantedLetsNothingPassAndItsRevertTakesItAway(@TempDir Path folder) throws Exception {
+    void ungrantedLeaseBlocksTrafficUntilReverted(@TempDir Path folder) throws Exception {
         EmbeddedHost host = EmbeddedHost.open(folder, "a", "127.0.0.1", List.of(), () -> {});
         World world = World.at(folder);
         EmbeddedPair.apply(host, new Resource.GroupHost("g"));

@@ -99,7 +99,7 @@ class ExecTest {
     }
 
     @Test
-    void garbageIsText() throws HostException {
+    void decodesBinaryOutputAsText() throws HostException {
         Exec.Output output = exec.run(call(), "printf", "\\377\\376\\000\\200x\\n");
         assertThat(output.ok()).isTrue();
         assertThat(output.out()).endsWith("x\n");

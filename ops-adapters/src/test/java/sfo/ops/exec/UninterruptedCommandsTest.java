@@ -56,7 +56,7 @@ class UninterruptedCommandsTest {
     }
 
     @Test
-    void missingToolIsNotAVerdict() {
+    void missingToolIsNotMistakenForCheckResult() {
         assertThatThrownBy(() -> new Exec().run(Call.within(LIMIT), "/nowhere/e2fsck", "-p", "disk"))
                 .isInstanceOf(HostException.class);
     }

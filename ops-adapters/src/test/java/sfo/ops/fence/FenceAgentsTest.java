@@ -57,7 +57,7 @@ class FenceAgentsTest {
 
     @Test
     @HostTest
-    void aRealAgentSwitchesOffAndIsAskedAfterwards() throws Exception {
+    void realAgentPowersOffAndVerifiesStatus() throws Exception {
         assumeThat(Exec.find(DUMMY)).as("package fence-agents").isPresent();
         Path power = Files.writeString(folder.resolve("power"), "on");
         FenceAgents agents = agents(DUMMY, Map.of("status_file", power.toString()), LONG);
@@ -77,7 +77,7 @@ class FenceAgentsTest {
     /** OpenIPMI's simulator, whose power switch ends a process. */
     @Test
     @HostTest
-    void throughAManagementControllerThePowerIsReallyCut() throws Exception {
+    void cutsPowerThroughManagementController() throws Exception {
         assumeThat(List.of("fence_ipmilan", "ipmitool", "ipmi_sim"))
                 .as("packages fence-agents, ipmitool, openipmi")
                 .allMatch(tool -> Exec.find(tool).isPresent());

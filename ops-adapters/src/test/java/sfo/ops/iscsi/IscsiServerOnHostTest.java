@@ -73,7 +73,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     @Test
-    void disksAnswerInsideBeforeTheInterfaceOpensAndInitiatorsOutsideAfter() throws Exception {
+    void lunsAnswerLocallyBeforeOpeningAndRemotelyAfter() throws Exception {
         IscsiTarget vm = host.target("vm", 1, 2);
         IscsiTarget db = host.target("db", 2, 1);
         adapter.apply(server(vm, db), call());
@@ -210,7 +210,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     @Test
-    void targetsChangeWithoutABreakForInitiatorsOfOthers() throws Exception {
+    void changingOneTargetDoesNotInterruptOthers() throws Exception {
         IscsiTarget one = host.target("one", 1, 1);
         IscsiTarget two = host.target("two", 2, 1);
         IscsiServer before = server(one, two);
@@ -372,7 +372,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     @Test
-    void noEmptyDiskIsServedInThePlaceOfOneThatIsMissing() throws Exception {
+    void neverReplacesMissingLunWithEmptyOne() throws Exception {
         IscsiTarget vm = host.target("vm", 1, 1);
         Path file = file(vm.luns().get(0));
         adapter.apply(server(vm), call());
@@ -400,7 +400,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     @Test
-    void aHundredDisksAreOneProcess() throws Exception {
+    void servesAHundredLunsWithOneProcess() throws Exception {
         IscsiTarget[] many = new IscsiTarget[20];
         for (int i = 0; i < many.length; i++) {
             many[i] = host.target("many" + i, i + 1, 5);

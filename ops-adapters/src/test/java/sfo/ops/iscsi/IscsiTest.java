@@ -38,7 +38,7 @@ class IscsiTest {
     }
 
     @Test
-    void aTargetThatWantsToNegotiateMoreIsNotWaitedFor() throws IOException {
+    void doesNotWaitForFurtherLoginNegotiation() throws IOException {
         refused("2304000000000000" + REST, "negotiation");
     }
 

@@ -80,7 +80,7 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
     }
 
     @Test
-    void disksAnswerInsideAndOutsideAndAreTheSameFileThatIsWrittenThrough() throws Exception {
+    void servesWriteThroughLunsLocallyAndRemotely() throws Exception {
         IscsiTarget vm = host.target("vm", 1, 2);
         adapter().apply(server(vm), call());
         host.verify(vm);
@@ -91,7 +91,7 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
     }
 
     @Test
-    void anImportedDiskKeepsTheNumberZeroAndItsLongSerial() throws Exception {
+    void importedLunKeepsNumberZeroAndLongSerial() throws Exception {
         IscsiTarget made = host.target("old", 1, 1);
         Lun zero = new Lun(
                 0, "tank", made.luns().get(0).path(), ServerHost.LUN_BYTES, "6f1b0c52-7c1e-4d0a-9d55-0a1b2c3d4e5f");
@@ -192,7 +192,7 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
     }
 
     @Test
-    void aHundredDisksAnswerAndAreNoProcess() throws Exception {
+    void servesAHundredLunsWithoutAProcess() throws Exception {
         IscsiTarget vm = host.target("vm", 1, 100);
         adapter().apply(server(vm), call());
         host.verify(vm);
@@ -202,7 +202,7 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
     /** Includes a target without a portal, and one in another portal group. */
     @ParameterizedTest
     @ValueSource(strings = {"tpgt_1/lun/lun_0", "tpgt_2"})
-    void aTargetOfTheHostItselfIsNamedAndNeverTouched(String part) throws Exception {
+    void reportsAndPreservesTheHostsOwnTarget(String part) throws Exception {
         IscsiTarget vm = host.target("vm", 1, 1);
         new LioModules(exec).load(call());
         Path own = Files.createDirectories(TARGETS.resolve(vm.iqn()).resolve(part));

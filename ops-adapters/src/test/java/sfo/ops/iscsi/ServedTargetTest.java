@@ -100,7 +100,7 @@ class ServedTargetTest {
     }
 
     @Test
-    void aDiskOnAVolumeThatIsNotMountedIsNamed() {
+    void reportsLunOnUnmountedVolume() {
         Lun lun = new Lun(1, "pool", "luns/vm-1", 16L << 20, "5f0c3b2a19d84e77");
         IscsiTarget vm = new IscsiTarget("vm", IscsiTarget.iqn("g1", "vm"), 1, List.of(lun), List.of(), List.of());
         assertThatThrownBy(() -> ServedTarget.of(vm, Map.of("tank", "/srv/tank")))

@@ -15,7 +15,7 @@ class FramesTest {
     private static final InetAddress V6 = TestNetwork.address("fd77::100");
 
     @Test
-    void anArpProbeIsByteForByteWhatRfc5227Says() {
+    void arpProbeMatchesRfc5227() {
         assertThat(HexFormat.of().formatHex(Frames.question(MAC, TestNetwork.address("0.0.0.0"), V4)))
                 .isEqualTo("ffffffffffff" + "027700000100" + "0806" + "0001" + "0800" + "06" + "04" + "0001"
                         + "027700000100" + "00000000" + "000000000000" + "0a4d0064");
@@ -34,7 +34,7 @@ class FramesTest {
     }
 
     @Test
-    void checksumsOfWhatWeSendAddUpToZero() {
+    void sentFramesHaveValidChecksums() {
         for (byte[] frame :
                 List.of(Frames.question(MAC, TestNetwork.address("fe80::1"), V6), Frames.announcement(MAC, V6)[0])) {
             assertThat(sumWithPseudoHeader(frame, 14, 58)).isZero();

@@ -22,7 +22,7 @@ class NicKindsTest extends Sandbox {
     private final TestNetwork lan = new TestNetwork(this);
 
     @Test
-    void aVlan() throws Exception {
+    void worksOnVlan() throws Exception {
         addLink("link eth0 name eth0.79 type vlan id 79");
         ip(lan.a, "addr add 10.79.0.11/24 dev eth0.79", "link set eth0.79 up");
         ip(
@@ -34,7 +34,7 @@ class NicKindsTest extends Sandbox {
     }
 
     @Test
-    void aBond() throws Exception {
+    void worksOnBond() throws Exception {
         addLink("bond0 type bond mode active-backup");
         ip(
                 lan.a,

@@ -125,7 +125,7 @@ class WireTest extends Sandbox {
     }
 
     @Test
-    void aDeviceIsForcedWhereNoRouteLeads() throws Exception {
+    void probesUnroutedAddressThroughGivenDevice() throws Exception {
         ip(lan.a, "addr add 172.31.0.1/24 dev eth0");
         LifeProbe.Finding found =
                 lan.probeFromB(Optional.of("eth0"), "172.31.0.1").get(0);

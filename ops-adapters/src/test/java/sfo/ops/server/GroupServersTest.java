@@ -48,7 +48,7 @@ class GroupServersTest extends Sandbox {
     }
 
     @Test
-    void aGroupsNameIsNoPath() {
+    void rejectsPathAsGroupName() {
         assertThatThrownBy(() -> servers.server("../etc", "smb")).hasMessageContaining("../etc");
     }
 
@@ -106,7 +106,7 @@ class GroupServersTest extends Sandbox {
         }
 
         @Test
-        void aServerThatEndsAtOnceSaysWhy() throws Exception {
+        void reportsWhyServerExitedAtStartup() throws Exception {
             Call call = call();
             servers.start(server, List.of("ls", "/no/such/folder"), List.of(), call);
             assertThatThrownBy(() -> servers.awaitListening(server, 445, call))

@@ -47,7 +47,7 @@ class StartedAtBootTest {
     }
 
     @Test
-    void findsADeviceByWhateverNameItHas() throws Exception {
+    void findsDeviceByAnyAlias() throws Exception {
         write("dev/sdb", "");
         write("dev/sdc", "");
         for (String link : List.of("by-id/wwn-1", "by-uuid/0a1b-2c", "by-label/data")) {
@@ -84,7 +84,7 @@ class StartedAtBootTest {
     }
 
     @Test
-    void findsDisksOfAnIscsiServerThatIsEnabled() throws Exception {
+    void findsLunsOfEnabledIscsiServer() throws Exception {
         write("etc/tgt/targets.conf", "include /etc/tgt/conf.d/*.conf\n");
         write(
                 "etc/tgt/conf.d/own.conf",
@@ -157,7 +157,7 @@ class StartedAtBootTest {
     }
 
     @Test
-    void aScanAtBootWouldFindAPoolOnADiskPastItsMirror() throws Exception {
+    void reportsBootScanThatWouldBypassMirror() throws Exception {
         enable("zfs-import-scan.service");
         assertThat(ofPool("/var/lib/sfo/tank.img")).isEmpty();
         assertThat(ofPool("/dev/sdb"))

@@ -38,7 +38,7 @@ class GoldenTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("all")
-    void isReadAsItWasWritten(String name, Object value) throws IOException {
+    void goldenFileStaysReadable(String name, Object value) throws IOException {
         Path file = FOLDER.resolve(name + ".json");
         if (Boolean.getBoolean("sfo.golden.write") && !Files.exists(file)) {
             Files.createDirectories(FOLDER);

@@ -75,7 +75,7 @@ class RenderTest {
     }
 
     @Test
-    void oneGroup() {
+    void rendersOneGroup() {
         assertThat(Render.groupFully(FakeOperations.view(FakeOperations.G1, "a"), NOW, 80))
                 .startsWith("""
                 Group g1: DEGRADED
@@ -92,7 +92,7 @@ class RenderTest {
     }
 
     @Test
-    void evidence() {
+    void rendersEvidence() {
         assertThat(OperationTables.dossier(dossier(), 80)).isEqualTo("""
                 Liveness report for a: DEAD
                   CHANNEL   FINDING       EVIDENCE
@@ -102,7 +102,7 @@ class RenderTest {
     }
 
     @Test
-    void plan() {
+    void rendersPlan() {
         Plan plan = new Plan(
                 "g1",
                 "b",
@@ -129,7 +129,7 @@ class RenderTest {
     }
 
     @Test
-    void history() {
+    void rendersHistory() {
         assertThat(OperationTables.history(List.of(saga()), true, 80)).isEqualTo("""
                 STARTED               GROUP  OPERATION  STATE  DURATION
                 2026-11-22T11:59:00Z  g1     failover   done   1.23 s
@@ -146,7 +146,7 @@ class RenderTest {
     }
 
     @Test
-    void checkpoint() {
+    void rendersCheckpoint() {
         assertThat(OperationTables.checkpoint(
                         new Views.CheckpointView(
                                 "saga-g1-4",
@@ -178,13 +178,13 @@ class RenderTest {
 
     @ParameterizedTest
     @CsvSource({"0, 0s", "59, 59s", "60, 1m", "3599, 59m", "3600, 1h 0m", "86399, 23h 59m", "86400, 1d", "-5, 0s"})
-    void age(long seconds, String text) {
+    void formatsAge(long seconds, String text) {
         assertThat(Render.age(NOW.minusSeconds(seconds), NOW)).isEqualTo(text);
     }
 
     @ParameterizedTest
     @CsvSource({"16777216, 16M", "1099511627776, 1T", "1610612736, 1.5G", "0, 0B", "1023, 1023B"})
-    void size(long bytes, String text) {
+    void formatsSize(long bytes, String text) {
         assertThat(MirrorTable.size(bytes)).isEqualTo(text);
     }
 

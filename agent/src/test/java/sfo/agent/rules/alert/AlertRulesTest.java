@@ -86,7 +86,7 @@ class AlertRulesTest {
     }
 
     @Test
-    void aFailedActiveApplianceComesWithTheVerdictAndTheCommand() {
+    void alertForFailedActiveApplianceIncludesVerdictAndCommand() {
         down = List.of("a");
         assertThat(alerts()).extracting(Alert::kind).containsExactly(Kind.APPLIANCE_DOWN, Kind.GROUP_NOT_SERVED);
         assertThat(alerts()).extracting(Alert::command).containsOnly("sfo failover files");

@@ -373,7 +373,7 @@ class BackupRulesTest {
     }
 
     @Test
-    void aBackupsDefinitionCountsIfItIsNewerThanWhatIsKnown() {
+    void usesBackupDefinitionOnlyIfNewer() {
         GroupDefinition known = Sample.group();
         GroupDefinition newer = known.above(known.version());
         assertThat(BackupRules.newer(known, Optional.empty())).isEqualTo(known);

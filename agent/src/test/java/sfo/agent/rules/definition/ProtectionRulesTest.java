@@ -119,7 +119,7 @@ class ProtectionRulesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "--now", "../db", "db@", "db*", "db.socket", "sfo-agent", "a b"})
-    void aNameThatIsNoServiceIsRefused(String name) {
+    void rejectsUnitThatIsNotAService(String name) {
         assertThatThrownBy(() -> Names.unit(name)).isInstanceOf(Invalid.class);
     }
 }

@@ -39,7 +39,7 @@ class UserRulesTest {
     }
 
     @Test
-    void newUsersAndGroupsGetIdsThatNobodyHad() {
+    void newUsersAndGroupsGetUnusedIds() {
         GroupUser alice =
                 made("alice", Optional.empty(), Map.of("staff", Optional.empty(), "family", Optional.empty()));
         assertThat(alice)

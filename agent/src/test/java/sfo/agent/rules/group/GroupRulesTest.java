@@ -192,7 +192,7 @@ class GroupRulesTest {
     }
 
     @Test
-    void definitionsSpread() {
+    void propagatesNewerDefinition() {
         GroupDefinition newer = Sample.group().withShares(List.of());
         Beat old = Sample.standingBy("b", A1);
         GroupState state = serving(A1).apply(new GroupEvent.Defined(4, newer, NOON));
@@ -225,7 +225,7 @@ class GroupRulesTest {
     }
 
     @Test
-    void aDestroyedGroupServesNothingAndMayBeMadeAgain() {
+    void destroyedGroupServesNothingAndCanBeRecreated() {
         GroupState gone = serving(A1).apply(new GroupEvent.Destroyed(4, NOON));
         assertThat(gone.destroyed()).isTrue();
         assertThat(gone.servingSaga()).isEmpty();

@@ -54,7 +54,7 @@ class ViewsTest {
     }
 
     @Test
-    void anUndoIsDoneWhenTheHomeServesAndRolledBackWhenTheSurvivorServesOn() {
+    void undoOutcomeDependsOnWhichApplianceServes() {
         SagaState undone = ended(
                 RUNNING.apply(new SagaEvent.UndoRequested(3, "a", "root", "", NOON))
                         .apply(new SagaEvent.TurnedBack(4, "undo", NOON)),
@@ -155,7 +155,7 @@ class ViewsTest {
     }
 
     @Test
-    void aCheckpointShowsWhatWasTrueBefore() {
+    void checkpointShowsPriorState() {
         SagaState state = opened(Kind.FAILOVER, step("one"))
                 .apply(new SagaEvent.Checkpointed(2, Map.of("one", Facts.of("link", "down")), NOON));
         assertThat(SagaViews.checkpoint(state).body())

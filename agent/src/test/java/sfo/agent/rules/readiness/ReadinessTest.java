@@ -35,7 +35,7 @@ class ReadinessTest {
     private static final Probe WITNESS = new Probe("witness 10.77.0.254", ETH0, true, Heard.ANSWER, "answers");
 
     @Test
-    void trafficWellAfterTheLastMessageShowsLife() {
+    void lateTrafficProvesPeerAlive() {
         Optional<Duration> now = Optional.of(Duration.ofMillis(300));
         assertThat(LivenessRules.speaksOn(now, Optional.of(Duration.ofSeconds(9))))
                 .isTrue();
@@ -51,7 +51,7 @@ class ReadinessTest {
     }
 
     @Test
-    void relayedResponseShowsLife() {
+    void relayedResponseProvesPeerAlive() {
         assertThat(told(List.of(), 10, 9)).containsExactly("ALIVE");
         assertThat(told(List.of(), 9, 9)).as("it may have died then").containsExactly("PROVES_NOTHING");
         assertThat(told(List.of(), 8, 1)).as("it may have died since").containsExactly("PROVES_NOTHING");

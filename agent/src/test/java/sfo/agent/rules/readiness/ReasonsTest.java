@@ -52,7 +52,7 @@ class ReasonsTest {
     }
 
     @Test
-    void readiness() {
+    void explainsReadinessFindings() {
         assertThat(assess(tank(Sync.REPLICATING, AT_NOON))).isEmpty();
         assertThat(assess(Map.of(), List.of(), AT_NOON, Optional.of("none was received"), List.of("eth7", "eth8")))
                 .satisfiesExactly(
@@ -97,7 +97,7 @@ class ReasonsTest {
     }
 
     @Test
-    void replicas() {
+    void explainsReplicaFindings() {
         assertThat(assess(tank(Sync.BLOCKED, AT_NOON)))
                 .satisfiesExactly(Says.reason(
                         "MIRROR-BEHIND",
@@ -183,7 +183,7 @@ class ReasonsTest {
     }
 
     @Test
-    void dossiers() {
+    void explainsLivenessReports() {
         Optional<String> eth0 = Optional.of("eth0");
         DossierView view = LivenessRules.judge(
                 "a",
@@ -284,7 +284,7 @@ class ReasonsTest {
     }
 
     @Test
-    void undo() {
+    void explainsUndoRefusals() {
         assertThat(UndoRules.mayReturn("a", Optional.empty(), "files"))
                 .satisfiesExactly(Says.reason("HOME-SILENT", Weight.BLOCKS, "a is not responding", "sfo undo files"));
         assertThat(UndoRules.mayReturn("a", Optional.of(said(true, false)), "files"))

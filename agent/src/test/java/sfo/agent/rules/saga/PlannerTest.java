@@ -131,7 +131,7 @@ class PlannerTest {
     }
 
     @Test
-    void aHandOverHasItsMirrorsBeforeAnythingIsMounted() {
+    void handoverStartsMirrorsBeforeMounting() {
         Target target = new Target("tank", "10.78.0.12", 10_809, "files-tank");
         Plan plan = Planner.plan(input(GROUP, claim(3, "a"), List.of(target), Optional.empty()));
         assertThat(text(plan)).contains("""
@@ -181,7 +181,7 @@ class PlannerTest {
     }
 
     @Test
-    void aGroupOfAnAddressAloneOpensWithoutServers() {
+    void addressOnlyGroupOpensWithoutServers() {
         GroupDefinition bare = Sample.with(List.of(slot("fo0", "10.77.0.100/24")), List.of(), List.of());
         assertThat(text(plan(bare))).isEqualTo("""
                         NETWORK network.group-host
@@ -194,7 +194,7 @@ class PlannerTest {
 
     /** I6: in any group, an interface opens only after every other step. */
     @Test
-    void everyOpenWaitsForEverythingElse() {
+    void interfacesOpenAfterAllOtherSteps() {
         for (List<Share> shares : List.of(List.<Share>of(), List.of(smb("s", 1)), List.of(smb("s", 1), nfs("n", 2)))) {
             for (List<String> volumes : List.of(List.of("tank"), List.of("tank", "pool"))) {
                 Plan plan = plan(Sample.with(
@@ -243,7 +243,7 @@ class PlannerTest {
     }
 
     @Test
-    void anOperatorsMacIsThatOfTheFirstInterfaceAlone() {
+    void operatorMacAppliesOnlyToFirstInterface() {
         FailoverInterface second = slot("fo1", "10.78.0.100/24");
         GroupDefinition two = Sample.with(
                 List.of(slot("fo0", "10.77.0.100/24"), second), List.of(volume("tank")), List.of(smb("docs", 1)));
@@ -273,7 +273,7 @@ class PlannerTest {
     }
 
     @Test
-    void anInterfaceThatChangesIsMadeAndOpenedAnew() {
+    void changedInterfaceIsRecreatedAndReopened() {
         GroupDefinition other = GROUP.withInterfaces(List.of(Sample.slot("fo0", "10.77.0.101/24")));
         assertThat(Adjustment.between(plan(GROUP), plan(other)).apply())
                 .extracting(Step::id)
@@ -346,7 +346,7 @@ class PlannerTest {
     }
 
     @Test
-    void aLeaseClosesEachInterfaceBeforeAnythingIsServedBehindIt() {
+    void leaseGatesEachInterfaceBeforeItServes() {
         GroupDefinition leased = GROUP.withLease(Optional.of(new Lease(5)));
         assertThat(text(plan(leased))).isEqualTo("""
                         STORAGE storage.primary.tank
@@ -367,7 +367,7 @@ class PlannerTest {
     }
 
     @Test
-    void serversGetTheirOwnSharesTheMountsAndAPlaceForTheirStateOnTheFirstVolume() {
+    void serversGetTheirSharesMountsAndStateDirectory() {
         GroupDefinition two = Sample.with(GROUP.interfaces(), List.of(volume("pool"), volume("tank")), GROUP.shares());
         Plan plan = plan(two);
         Map<String, String> mounts = Map.of("tank", "/sfo/tank", "pool", "/sfo/pool");

@@ -95,7 +95,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void aCheckpointThatFailsEndsItWithNothingTouched() {
+    void failedCheckpointEndsSagaWithoutChanges() {
         SagaDecision decision =
                 on(opened(Kind.FAILOVER, ONE), new SagaInput.CheckpointTaken(Map.of(), "ip: no such file"));
         assertThat(decision.events())
@@ -152,7 +152,7 @@ class SagaInputsTest {
     // --- back
 
     @Test
-    void anInverseIsTriedThreeTimesWithItsFailuresCounted() {
+    void triesRevertThreeTimesAndCountsFailures() {
         SagaState state = stuck(turned(done(Kind.FAILOVER, ONE)));
         SagaDecision last = on(state, new SagaInput.Reverted("one", "busy", 3));
         assertThat(last.events())
@@ -217,7 +217,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void anUndoIsStoredWithItsOperatorAndReplaysTheInversesLastFirst() {
+    void undoRecordsOperatorAndRevertsInReverseOrder() {
         SagaState served = done(Kind.FAILOVER, ONE, TWO);
         SagaDecision undo = on(served, new SagaInput.Undo("a", "root", "it is back"));
         long n = served.ordinal();
@@ -463,7 +463,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void anInverseThatWasUnderWayIsCarriedOutAgain() {
+    void repeatsInterruptedRevert() {
         SagaState served = turned(done(Kind.FAILOVER, ONE));
         SagaState reverting = served.apply(new SagaEvent.InverseIntended(served.ordinal() + 1, "one", NOON));
         SagaDecision read = on(reverting, read(false, true));
@@ -537,7 +537,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void anErrorStaysKnownWhileAndAfterItIsUndone() {
+    void keepsStepErrorDuringAndAfterRevert() {
         SagaState failed =
                 turned(intended(begun(ONE), "one").apply(new SagaEvent.StepFailed(4, "one", "no carrier", 9, NOON)));
         assertThat(failed.why()).isEqualTo("undo");
@@ -579,7 +579,7 @@ class SagaInputsTest {
     }
 
     @Test
-    void aNewUndoForgetsThePermitOfTheOneBefore() {
+    void newUndoDiscardsPreviousPermit() {
         SagaState state = released()
                 .apply(new SagaEvent.Permitted(released().ordinal() + 1, claim(3, "a"), List.of(), 1, NOON))
                 .apply(new SagaEvent.HandOverEnded(released().ordinal() + 2, false, "", NOON));

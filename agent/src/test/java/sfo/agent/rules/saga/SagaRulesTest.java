@@ -71,7 +71,7 @@ public class SagaRulesTest {
     }
 
     @Test
-    void aFailureWaitsForWhatIsUnderWayAndThenTurnsBack() {
+    void failureWaitsForRunningStepsBeforeRollback() {
         SagaState state = checkpointed(opened(Kind.FAILOVER, step("one"), step("two")));
         state = state.apply(new SagaEvent.StepIntended(3, "one", Facts.NOTHING, NOON))
                 .apply(new SagaEvent.StepIntended(4, "two", Facts.NOTHING, NOON))
@@ -95,7 +95,7 @@ public class SagaRulesTest {
     }
 
     @Test
-    void aStepThatIsNotEssentialIsReportedAndTheRestGoesOn() {
+    void reportsFailedOptionalStepAndContinues() {
         Step extra = new Step("extra", Phase.SERVICES, new Resource.GroupHost("extra"), List.of(), 1000, false);
         SagaState state = checkpointed(opened(Kind.FAILOVER, extra))
                 .apply(new SagaEvent.StepIntended(3, "extra", Facts.NOTHING, NOON))
@@ -104,7 +104,7 @@ public class SagaRulesTest {
     }
 
     @Test
-    void aPermitThatRanOutIsNeverUsed() {
+    void neverUsesExpiredPermit() {
         Step open = new Step("open", Phase.OPEN, new Resource.GroupHost("open"), List.of(), 1000, true);
         SagaState handOver = checkpointed(opened(Kind.HAND_OVER, open));
         assertThat(SagaRules.next(handOver, false, false))
@@ -231,7 +231,7 @@ public class SagaRulesTest {
     }
 
     @Test
-    void aChangeOfWhatIsServedKeepsTheFirstPreImages() {
+    void adjustmentKeepsOriginalCheckpoint() {
         SagaState state = opened(Kind.START, step("one"))
                 .apply(new SagaEvent.Checkpointed(2, Map.of("one", Facts.of("was", "first")), NOON));
         Plan wider = new Plan("files", "a", "a", List.of(step("one"), step("two")));

@@ -39,7 +39,7 @@ class ShareImporterTest {
     Path folder;
 
     @Test
-    void exportsAreReadWithWhoMayDoWhat() throws Exception {
+    void readsExportsWithTheirAccessRules() throws Exception {
         List<Import.Item> items = old("exports");
         assertThat(found(items))
                 .extracting(Import.Found::path)
@@ -83,7 +83,7 @@ class ShareImporterTest {
     }
 
     @Test
-    void anExportThatWouldLetInMoreThanBeforeIsSkippedWithItsReason() throws Exception {
+    void skipsAndExplainsExportThatWouldWidenAccess() throws Exception {
         Map<String, String> why = skipped(old("exports"));
         assertThat(why.keySet()).containsExactlyInAnyOrder("/srv/secret", "relative");
         assertThat(why.get("/srv/secret")).contains("sec=krb5p", "does not support Kerberos");
@@ -191,7 +191,7 @@ class ShareImporterTest {
             EXPORT { Path = "/srv                       | a closing quote
             EXPORT { Path = /srv; } }                   | a { before each }
             """)
-    void aBrokenFileIsNamedWithWhatWasExpected(String text, String expected) {
+    void errorNamesMalformedFileAndExpectation(String text, String expected) {
         assertThatThrownBy(() -> read(text)).isInstanceOf(Invalid.class).hasMessageContainingAll("file \"", expected);
     }
 
@@ -207,7 +207,7 @@ class ShareImporterTest {
     }
 
     @Test
-    void aCutOffExportIsSkippedAndOthersAreTaken() throws Exception {
+    void skipsTruncatedExportAndImportsOthers() throws Exception {
         List<Import.Item> items = read("/srv/a *(ro)\n/srv/b 10.0.0.0/24(rw,sy");
         assertThat(found(items)).extracting(Import.Found::path).containsExactly("/srv/a");
         assertThat(skipped(items).get("/srv/b")).contains("CLIENT(OPTION,...)");
@@ -215,7 +215,7 @@ class ShareImporterTest {
     }
 
     @Test
-    void thousandsOfExportsAndNoiseTakeNoTime() throws Exception {
+    void parsesThousandsOfExportsAndNoiseQuickly() throws Exception {
         String many = IntStream.range(0, 5000)
                 .mapToObj(i -> "/srv/projects/" + i + " 10.0.0.0/24(rw,sync,no_subtree_check)\n")
                 .collect(Collectors.joining());
