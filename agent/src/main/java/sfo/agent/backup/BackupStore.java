@@ -38,7 +38,7 @@ final class BackupStore {
     /** @param folder the store's directory, which is created if it is missing */
     BackupStore(Path folder) throws IOException {
         this.folder = folder;
-        makeFolder(folder.resolve(PINS));
+        createDirectory(folder.resolve(PINS));
     }
 
     /** Lists all backups, after setting aside any file that a crash left incomplete. */
@@ -65,7 +65,7 @@ final class BackupStore {
     /** Writes durably. A failure leaves the existing backups unchanged. */
     void write(BackupRef ref, byte[] text) throws IOException {
         Path target = file(ref, "json");
-        makeFolder(parent(target));
+        createDirectory(parent(target));
         replace(target, file(ref, "tmp"), text);
     }
 
@@ -152,7 +152,7 @@ final class BackupStore {
             }
             channel.force(true);
         } catch (IOException e) {
-            deleteHalf(aside, e);
+            deletePartial(aside, e);
             throw new IOException("cannot write " + target + " (" + bytes.length + " bytes): " + e.getMessage(), e);
         }
         Files.move(aside, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
@@ -160,7 +160,7 @@ final class BackupStore {
     }
 
     /** Deletes a partly written file. On a full disk, it would take the space that the next attempt needs. */
-    private static void deleteHalf(Path aside, IOException cause) {
+    private static void deletePartial(Path aside, IOException cause) {
         try {
             Files.deleteIfExists(aside);
         } catch (IOException e) {
@@ -168,7 +168,7 @@ final class BackupStore {
         }
     }
 
-    private static void makeFolder(Path made) throws IOException {
+    private static void createDirectory(Path made) throws IOException {
         if (!Files.isDirectory(made)) {
             Files.createDirectories(made);
             sync(parent(made));

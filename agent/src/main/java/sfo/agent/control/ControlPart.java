@@ -49,7 +49,7 @@ public final class ControlPart implements Part {
                                             + agent.settings().appliance() + "\n");
                 });
         ForwardedCommands forwarded =
-                new ForwardedCommands(patient(supplier), agent.settings().run());
+                new ForwardedCommands(awaitingStart(supplier), agent.settings().run());
         endpoints = List.of(
                 readOnly,
                 new PeerEndpoint<>(
@@ -62,14 +62,14 @@ public final class ControlPart implements Part {
                                         "it accepts changes only from peers that are not witnesses"),
                         ForwardedCommands.MAX_REQUEST_BYTES));
         try {
-            server = ControlServer.start(agent.settings().socket(), patient(supplier));
+            server = ControlServer.start(agent.settings().socket(), awaitingStart(supplier));
         } catch (IOException e) {
             throw new StartRefused("control socket " + agent.settings().socket() + ": " + e.getMessage(), e);
         }
     }
 
     /** Makes a command wait for the actors, because the socket opens before they have started. */
-    private static Supplier<Operations> patient(Supplier<Operations> supplier) {
+    private static Supplier<Operations> awaitingStart(Supplier<Operations> supplier) {
         long deadline = System.nanoTime() + START.toNanos();
         return () -> {
             while (true) {

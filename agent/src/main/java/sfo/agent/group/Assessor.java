@@ -454,7 +454,7 @@ final class Assessor {
                                 f.device(),
                                 f.carrier(),
                                 f.answered() || speaksOn ? Heard.ANSWER : Heard.NOTHING,
-                                speaksOn ? f.detail() + ", " + ownWords(f) : f.detail());
+                                speaksOn ? f.detail() + ", " + describeTraffic(f) : f.detail());
                         (target ? probes : seen).add(probe);
                         // In a one-way partition, the peer's own ARP request can pass for an answer. Keep listening.
                         if (target && f.answered() && f.sent().isEmpty()) {
@@ -468,7 +468,7 @@ final class Assessor {
                 .toCompletableFuture();
     }
 
-    private static String ownWords(LifeProbe.Finding f) {
+    private static String describeTraffic(LifeProbe.Finding f) {
         return "but the appliance sent traffic " + f.sent().orElseThrow().toMillis()
                 + " ms ago: it is running but cannot receive from this appliance";
     }

@@ -99,14 +99,14 @@ final class ReplicaComparer {
         while (more && different.size() < ComparisonRules.ENOUGH) {
             goOn.check();
             long begun = System.nanoTime();
-            List<Look> looks = look(other, group, volume, first, AT_ONCE);
-            for (int i = 0; i < looks.size(); i++) {
-                if (ComparisonRules.verdict(volume.mode(), looks.subList(i, i + 1)) != Verdict.EQUAL) {
-                    unequal.put(first + i, new ArrayList<>(looks.subList(i, i + 1)));
+            List<Look> readings = readChecksums(other, group, volume, first, AT_ONCE);
+            for (int i = 0; i < readings.size(); i++) {
+                if (ComparisonRules.verdict(volume.mode(), readings.subList(i, i + 1)) != Verdict.EQUAL) {
+                    unequal.put(first + i, new ArrayList<>(readings.subList(i, i + 1)));
                 }
             }
-            first += looks.size();
-            more = looks.size() == AT_ONCE;
+            first += readings.size();
+            more = readings.size() == AT_ONCE;
             if (unequal.size() >= UNEQUAL || !more) {
                 restless += settle(other, group, volume, unequal, different, goOn);
             }
@@ -162,9 +162,9 @@ final class ReplicaComparer {
             LockSupport.parkNanos(PAUSE.toNanos());
             for (Long piece : List.copyOf(unequal.keySet())) {
                 goOn.check();
-                List<Look> looks = Objects.requireNonNull(unequal.get(piece));
-                looks.addAll(look(other, group, volume, piece, 1));
-                Verdict verdict = ComparisonRules.verdict(volume.mode(), looks);
+                List<Look> readings = Objects.requireNonNull(unequal.get(piece));
+                readings.addAll(readChecksums(other, group, volume, piece, 1));
+                Verdict verdict = ComparisonRules.verdict(volume.mode(), readings);
                 if (verdict == Verdict.DIFFERENT) {
                     different.add(piece * Mirror.PIECE);
                 }
@@ -177,17 +177,17 @@ final class ReplicaComparer {
         return restless;
     }
 
-    private List<Look> look(String other, GroupDefinition group, Volume volume, long first, int count)
+    private List<Look> readChecksums(String other, GroupDefinition group, Volume volume, long first, int count)
             throws HostException {
         List<Long> here = sums.of(group.name(), volume, first, count, Call.within(LIMIT));
         List<Long> there = peer.need(other, group.name(), volume, first, count);
         if (here.size() != there.size()) {
             throw new HostException("the replicas of volume " + volume.name() + " differ in size");
         }
-        List<Look> looks = new ArrayList<>();
+        List<Look> readings = new ArrayList<>();
         for (int i = 0; i < here.size(); i++) {
-            looks.add(new Look(here.get(i), there.get(i)));
+            readings.add(new Look(here.get(i), there.get(i)));
         }
-        return looks;
+        return readings;
     }
 }

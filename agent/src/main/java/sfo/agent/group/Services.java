@@ -69,7 +69,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
 
     private record LoadedForRun(Loaded loaded, RunNow run) implements Command {}
 
-    private record Look() implements Command {}
+    private record CheckDue() implements Command {}
 
     /**
      * A service of a group that is served here.
@@ -139,7 +139,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
                 .onMessage(Serving.class, this::serving)
                 .onMessage(Load.class, this::load)
                 .onMessage(Loaded.class, this::loaded)
-                .onMessage(Look.class, look -> startDue())
+                .onMessage(CheckDue.class, tick -> startDue())
                 .onMessage(RunNow.class, this::loadAndRun)
                 .onMessage(LoadedForRun.class, c -> {
                     loaded(c.loaded());
@@ -232,11 +232,11 @@ public final class Services extends AbstractBehavior<Services.Command> {
         Timetable.Turn turn = Timetable.turn(entries(), now);
         turn.start().forEach(key -> start(key, now));
         if (known.isEmpty()) {
-            timers.cancel(Look.class);
+            timers.cancel(CheckDue.class);
         } else {
             Duration until = turn.look().map(at -> Duration.between(now, at)).orElse(MAX_CHECK_INTERVAL);
             Duration wait = until.compareTo(MAX_CHECK_INTERVAL) < 0 ? until.plusMillis(1) : MAX_CHECK_INTERVAL;
-            timers.startSingleTimer(Look.class, new Look(), wait);
+            timers.startSingleTimer(CheckDue.class, new CheckDue(), wait);
         }
         return this;
     }

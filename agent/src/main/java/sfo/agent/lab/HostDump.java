@@ -71,7 +71,7 @@ public final class HostDump {
         // ip creates this mount with the first named namespace, and never removes it.
         mounts.removeIf(mount -> mount.startsWith("/run/netns "));
         // Each boot copies this machine's mounts, including the temporary ones of other programs.
-        mounts.removeIf(mount -> isPassing(mount) && !mount.startsWith(home.getParent() + "/"));
+        mounts.removeIf(mount -> isTemporary(mount) && !mount.startsWith(home.getParent() + "/"));
         dump.put("mounts", mounts);
         NavigableSet<String> loops = lines(host.need(List.of("losetup", "-n", "-O", "BACK-FILE"), ""));
         loops.removeIf(file -> !file.contains(home.toString()));
@@ -86,7 +86,7 @@ public final class HostDump {
     /**
      * Whether the mount is another program's temporary one. Also checks /tmp, even if this JVM uses another directory.
      */
-    private static boolean isPassing(String mount) {
+    private static boolean isTemporary(String mount) {
         return mount.startsWith("/tmp/") || mount.startsWith(System.getProperty("java.io.tmpdir") + "/");
     }
 

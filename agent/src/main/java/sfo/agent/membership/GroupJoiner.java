@@ -148,7 +148,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
             listen(now);
             pace(together(now));
         } else {
-            look(self);
+            findCluster(self);
         }
         return this;
     }
@@ -161,7 +161,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         }
     }
 
-    private void look(Hello self) {
+    private void findCluster(Hello self) {
         List<Hello> present = hellos();
         Optional<Hello> target = ClusterPartitions.toJoin(present);
         if (target.isPresent()) {

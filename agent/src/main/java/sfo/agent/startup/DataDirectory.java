@@ -65,7 +65,7 @@ public final class DataDirectory implements AutoCloseable {
     private final Path folder;
     private final FileChannel channel;
     private final FileStore disk;
-    private int looks;
+    private int checkCount;
     private Optional<String> unwritable = Optional.empty();
     private volatile Optional<String> fault = Optional.empty();
     private final ScheduledThreadPoolExecutor watch = new ScheduledThreadPoolExecutor(1, work -> {
@@ -79,7 +79,7 @@ public final class DataDirectory implements AutoCloseable {
         this.channel = channel;
         this.disk = disk;
         var unused = watch.scheduleWithFixedDelay(
-                this::look, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+                this::checkDisk, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -108,7 +108,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private void look() {
+    private void checkDisk() {
         Optional<String> full = Optional.empty();
         try {
             freeIfFull(folder, disk);
@@ -116,7 +116,7 @@ public final class DataDirectory implements AutoCloseable {
         } catch (IOException e) {
             log.error("cannot check the free space in {}", folder, e);
         }
-        if (looks++ % CHECKS_PER_WRITE == 0) {
+        if (checkCount++ % CHECKS_PER_WRITE == 0) {
             unwritable = testWrite();
             reserveAgain();
         }
@@ -167,8 +167,8 @@ public final class DataDirectory implements AutoCloseable {
                             } catch (IOException e) {
                                 log.warn("cannot free the reserve for a handover in {}: {}", folder, e.toString());
                             }
-                            looks = 0;
-                            look();
+                            checkCount = 0;
+                            checkDisk();
                         },
                         watch)
                 .completeOnTimeout(null, END_MILLIS, TimeUnit.MILLISECONDS);

@@ -30,7 +30,7 @@ import sfo.config.load.Settings;
 
 /** This appliance's configuration for mutual TLS. */
 public final class Tls {
-    private static final String MEND = "; to create a matching set, run: sfo agent keys --out DIR APPLIANCE…";
+    private static final String REMEDY = "; to create a matching set, run: sfo agent keys --out DIR APPLIANCE…";
 
     private Tls() {}
 
@@ -46,10 +46,11 @@ public final class Tls {
         X509Certificate authority = read(files.authority(), Pem::certificate);
         notForOthers(files.key());
         if (!"RSA".equals(key.getAlgorithm())) {
-            throw new StartRefused(files.key() + ": expected an RSA key, found " + key.getAlgorithm() + MEND);
+            throw new StartRefused(files.key() + ": expected an RSA key, found " + key.getAlgorithm() + REMEDY);
         }
         if (!belongTogether(key, certificate)) {
-            throw new StartRefused(files.certificate() + " is not the certificate of the key in " + files.key() + MEND);
+            throw new StartRefused(
+                    files.certificate() + " is not the certificate of the key in " + files.key() + REMEDY);
         }
         inDate(files.authority(), authority, appliance);
         inDate(files.certificate(), certificate, appliance);
@@ -57,11 +58,11 @@ public final class Tls {
             certificate.verify(authority.getPublicKey());
         } catch (GeneralSecurityException e) {
             throw new StartRefused(
-                    files.certificate() + " was not signed by the authority in " + files.authority() + MEND, e);
+                    files.certificate() + " was not signed by the authority in " + files.authority() + REMEDY, e);
         }
         if (!isMember(certificate)) {
             throw new StartRefused(
-                    files.certificate() + ": expected the alternative name " + Settings.Tls.MEMBER + MEND);
+                    files.certificate() + ": expected the alternative name " + Settings.Tls.MEMBER + REMEDY);
         }
         String owner = commonName(certificate);
         if (!owner.equals(appliance)) {
@@ -158,9 +159,9 @@ public final class Tls {
         try {
             return reading.from(file);
         } catch (NoSuchFileException e) {
-            throw new StartRefused(file + " does not exist" + MEND, e);
+            throw new StartRefused(file + " does not exist" + REMEDY, e);
         } catch (IOException e) {
-            throw new StartRefused("cannot use " + file + ": " + e.getMessage() + MEND, e);
+            throw new StartRefused("cannot use " + file + ": " + e.getMessage() + REMEDY, e);
         }
     }
 

@@ -63,7 +63,7 @@ final class MirrorWatch implements AutoCloseable {
                         every.shutdown();
                         return;
                     }
-                    lookAtAll();
+                    pollAll();
                 },
                 0,
                 EVERY_MILLIS,
@@ -90,17 +90,17 @@ final class MirrorWatch implements AutoCloseable {
         });
     }
 
-    private void lookAtAll() {
+    private void pollAll() {
         try {
             for (VolumeId id : volumes.all()) {
-                look(id);
+                pollVolume(id);
             }
         } catch (IOException | HostException | RuntimeException e) {
             LOG.warn("failed to check the mirrors of {}: {}", host.appliance(), e.getMessage(), e);
         }
     }
 
-    private void look(VolumeId id) throws IOException, HostException {
+    private void pollVolume(VolumeId id) throws IOException, HostException {
         if (volumes.entry(id).isEmpty()) {
             return;
         }

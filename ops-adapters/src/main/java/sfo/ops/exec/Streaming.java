@@ -20,12 +20,12 @@ public final class Streaming implements AutoCloseable {
     /** Exit values above this mean that a signal ended the process. */
     private static final int SIGNALED = 128;
 
-    private final String words;
+    private final String commandLine;
     private final Process process;
     private final CompletableFuture<String> errors;
 
-    Streaming(String words, Process process, CompletableFuture<String> errors) {
-        this.words = words;
+    Streaming(String commandLine, Process process, CompletableFuture<String> errors) {
+        this.commandLine = commandLine;
         this.process = process;
         this.errors = errors;
     }
@@ -49,18 +49,19 @@ public final class Streaming implements AutoCloseable {
         endInput();
         try {
             if (!process.waitFor(call.left().toMillis() + 1, TimeUnit.MILLISECONDS)) {
-                throw new HostException("timed out while running " + words);
+                throw new HostException("timed out while running " + commandLine);
             }
             if (process.exitValue() != 0) {
-                throw new HostException(words + " exited with status " + process.exitValue() + ": "
+                throw new HostException(commandLine + " exited with status " + process.exitValue() + ": "
                         + errors.get(1, TimeUnit.SECONDS).strip());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new HostException("interrupted while running " + words, e);
+            throw new HostException("interrupted while running " + commandLine, e);
         } catch (ExecutionException | TimeoutException e) {
             throw new HostException(
-                    words + " exited with status " + process.exitValue() + "; its error output could not be read", e);
+                    commandLine + " exited with status " + process.exitValue() + "; its error output could not be read",
+                    e);
         }
     }
 
@@ -84,15 +85,15 @@ public final class Streaming implements AutoCloseable {
         try {
             if (first.get(call.left().toMillis() + 1, TimeUnit.MILLISECONDS) < 0) {
                 end(call);
-                throw new HostException(words + " printed nothing");
+                throw new HostException(commandLine + " printed nothing");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new HostException("interrupted while running " + words, e);
+            throw new HostException("interrupted while running " + commandLine, e);
         } catch (TimeoutException e) {
-            throw new HostException("timed out while running " + words, e);
+            throw new HostException("timed out while running " + commandLine, e);
         } catch (ExecutionException e) {
-            throw new HostException("cannot read the output of " + words + ": " + e.getCause(), e);
+            throw new HostException("cannot read the output of " + commandLine + ": " + e.getCause(), e);
         }
     }
 

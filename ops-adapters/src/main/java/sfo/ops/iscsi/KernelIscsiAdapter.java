@@ -49,10 +49,10 @@ public final class KernelIscsiAdapter implements Adapter<IscsiServer> {
 
     @Override
     public Facts inspect(IscsiServer resource, Call call) throws HostException {
-        return in(resource, call, () -> look(resource));
+        return in(resource, call, () -> readFacts(resource));
     }
 
-    private static Facts look(IscsiServer resource) throws HostException {
+    private static Facts readFacts(IscsiServer resource) throws HostException {
         LioTargets lio = new LioTargets(resource.group());
         List<ServedTarget> there = lio.all();
         if (there.isEmpty() && !lio.hasDisks()) {

@@ -77,7 +77,7 @@ public final class StorageScanner {
         List<CompletableFuture<StorageView>> all = kinds.keySet().stream()
                 .filter(wanted)
                 .sorted()
-                .map(kind -> CompletableFuture.supplyAsync(() -> look(kind, shorter), StorageScanner::thread)
+                .map(kind -> CompletableFuture.supplyAsync(() -> scanKind(kind, shorter), StorageScanner::thread)
                         .completeOnTimeout(
                                 unknown(
                                         kind,
@@ -95,7 +95,7 @@ public final class StorageScanner {
         thread.start();
     }
 
-    private StorageView look(String kind, Call call) {
+    private StorageView scanKind(String kind, Call call) {
         try {
             return new StorageView(kind, Objects.requireNonNull(kinds.get(kind)).list(call), "");
         } catch (HostException | RuntimeException e) {

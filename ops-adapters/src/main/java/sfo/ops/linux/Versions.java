@@ -22,7 +22,7 @@ final class Versions {
     private static final List<String> TGT = List.of("tgtd", "--version");
     private static final List<String> KERNEL = List.of("uname", "-r");
     /** The version command of each plugin. DRBD reports the kernel module's version while that is loaded. */
-    private static final Map<String, List<String>> ASKED = Map.ofEntries(
+    private static final Map<String, List<String>> VERSION_COMMANDS = Map.ofEntries(
             Map.entry("PrimaryVolume", List.of("qemu-storage-daemon", "--version")),
             Map.entry("MirroredVolume", List.of("qemu-storage-daemon", "--version")),
             Map.entry(Volume.DRBD_PLUGIN, List.of("drbdadm", "--version")),
@@ -54,7 +54,7 @@ final class Versions {
     /** The plugin's version; empty if its program is missing or reports none. */
     static String of(PluginView plugin, Exec exec) {
         List<String> fence = plugin.family().equals("fence") ? List.of(plugin.name(), "--version") : List.of();
-        List<String> asked = ASKED.getOrDefault(plugin.name(), fence);
+        List<String> asked = VERSION_COMMANDS.getOrDefault(plugin.name(), fence);
         if (asked.isEmpty() || Exec.find(asked.get(0)).isEmpty()) {
             return "";
         }

@@ -24,7 +24,7 @@ final class Nics {
     }
 
     List<NicView> survey(Call call) throws HostException {
-        Survey survey = look(call);
+        Survey survey = takeSurvey(call);
         return survey.links().stream()
                 .filter(link -> link.ethernet() && !HostLink.is(link))
                 .map(link -> new NicView(
@@ -40,7 +40,7 @@ final class Nics {
 
     /** Why {@code device} cannot be moved into a group's namespace; empty if it can. */
     Optional<String> whyNotSpare(Ip.Link device, Call call) throws HostException {
-        return look(call).use(device);
+        return takeSurvey(call).use(device);
     }
 
     /** @throws HostException with the available NICs, if the device does not exist */
@@ -59,7 +59,7 @@ final class Nics {
                 + "); install the NIC, or choose another one with the --nic option of: sfo group set");
     }
 
-    private Survey look(Call call) throws HostException {
+    private Survey takeSurvey(Call call) throws HostException {
         List<JsonNode> answers = ip.ask(host, List.of("addr show", "route show table all"), call);
         List<Ip.Link> groups = new ArrayList<>();
         for (Namespace group : Namespace.groupHosts()) {

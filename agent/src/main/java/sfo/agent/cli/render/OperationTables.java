@@ -78,7 +78,7 @@ public final class OperationTables {
 
     static String dossier(Views.DossierView dossier, int width) {
         Table table = new Table("  ").row("CHANNEL", "FINDING", "EVIDENCE");
-        dossier.evidence().forEach(e -> table.row(e.channel(), words(e.finding()), e.detail()));
+        dossier.evidence().forEach(e -> table.row(e.channel(), findingLabel(e.finding()), e.detail()));
         return "Liveness report for " + dossier.appliance() + ": " + dossier.verdict() + "\n" + table.text(width);
     }
 
@@ -153,7 +153,7 @@ public final class OperationTables {
                                         .toList());
     }
 
-    private static String words(String finding) {
+    private static String findingLabel(String finding) {
         return switch (finding) {
             case "SILENT" -> "no response";
             case "PROVES_NOTHING" -> "inconclusive";

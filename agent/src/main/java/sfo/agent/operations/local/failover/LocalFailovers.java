@@ -132,11 +132,11 @@ public final class LocalFailovers implements FailoverOperations {
     @Override
     public CompletionStage<Answer> resolve(String group, Operator by) {
         return access.wish(group, false, new OperatorRequest.Resolve(by), GroupAccess::unseen)
-                .thenApplyAsync(this::seenTo);
+                .thenApplyAsync(this::clearRepairWarning);
     }
 
     /** Clears the journal repair warning, because resolving a group deals with whatever the repair lost. */
-    private Answer seenTo(Answer resolved) {
+    private Answer clearRepairWarning(Answer resolved) {
         if (resolved.exit() == ExitCode.DONE && agent.journalRepair().isPresent()) {
             try {
                 Journal.acknowledgeRepair(agent.settings().data());

@@ -29,7 +29,7 @@ import sfo.protocol.model.Invalid;
 
 /** Changes a group's auto-services, and reports their runs on the active appliance. */
 public final class LocalServices implements ServiceOperations {
-    private static final Duration LOOK = Duration.ofSeconds(3);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration LIMIT = Duration.ofSeconds(20);
 
     private final GroupsPart part;
@@ -125,7 +125,7 @@ public final class LocalServices implements ServiceOperations {
     public static CompletionStage<Services.Shown> shown(GroupsPart part) {
         CompletableFuture<Services.Shown> reply = new CompletableFuture<>();
         part.registry().tell(new Groups.ToServices(new Services.Show(reply)));
-        return reply.completeOnTimeout(Services.Shown.NOTHING, LOOK.toMillis(), TimeUnit.MILLISECONDS);
+        return reply.completeOnTimeout(Services.Shown.NOTHING, QUERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     @Override
