@@ -103,9 +103,9 @@ public final class GroupServers {
     }
 
     /**
-     * Starts a server that will listen on a port; returns before it does. The kernel closes a process's sockets only
-     * after the process has left its mount namespace, so the port of a server that was just stopped can still accept
-     * connections.
+     * Starts a server once its port is free, without waiting for it to listen. The kernel closes a process's sockets
+     * only after the process has left its mount namespace, so the port of a server that was just stopped can still
+     * accept connections.
      */
     public void start(Server server, int port, List<String> command, List<Path> keep, Call call) throws HostException {
         requireNamespace(server);

@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One request of the agent at which an operator typed a command, to the agent that runs it. It is posted as JSON to the
- * hello port. The first request only registers the command, and the second starts it. Any request can be repeated.
- * Fields are append-only.
+ * A request from the agent that forwards a command to the agent that runs it. It is posted as JSON to the hello port.
+ * The first request only registers the command, and the second starts it. Any request can be repeated. Fields are
+ * append-only.
  *
  * @param id random, and the same in all requests of one command
  * @param start present in the first request only
  * @param received how many events the caller has shown or answered
- * @param reply to the last of those events, if that was a question
+ * @param reply the answer to the last of those events, if it was a question
  * @param detach whether the operator has left
  */
 public record ForwardedCommand(String id, Optional<Start> start, long received, Optional<Reply> reply, boolean detach) {

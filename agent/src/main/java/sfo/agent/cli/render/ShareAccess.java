@@ -54,7 +54,7 @@ public final class ShareAccess {
         return rights + (share.guest() ? ",guest" : "") + (ContinuousShares.isOne(share) ? ",continuous" : "");
     }
 
-    /** Who may connect, then one line for each option that changes their rights, then any mount paths but /NAME. */
+    /** Lists the allowed clients, the options that change their rights, and any non-default mount paths. */
     public static String describe(Share share) {
         Optional<NfsExport> export =
                 share.protocol() == Share.Protocol.NFS ? Optional.of(NfsExport.of(share)) : Optional.empty();

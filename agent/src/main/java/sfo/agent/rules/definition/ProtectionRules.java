@@ -46,7 +46,10 @@ public final class ProtectionRules {
         return group.withAutoFailover(setting);
     }
 
-    /** Why the definition rules automatic failover out. Fence devices are in each appliance's own settings. */
+    /**
+     * Why the definition does not allow automatic failover. Fence devices are not checked, because they are in each
+     * appliance's own settings.
+     */
     public static Optional<String> againstAutoFailover(GroupDefinition group) {
         int voters = group.members().size() + group.witnesses().size();
         if (voters < 3) {
