@@ -93,7 +93,7 @@ final class DrbdCopies {
         }
     }
 
-    /** DRBD's device, without the metadata behind it. */
+    /** The size of the DRBD device, excluding the metadata at the end of the disk. */
     private static long sizeOf(Volume volume) {
         return ManagedDrbd.deviceBytes(volume.bytes());
     }

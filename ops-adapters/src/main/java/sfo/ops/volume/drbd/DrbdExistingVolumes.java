@@ -14,9 +14,12 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
-/** Takes an existing file system as the primary of a managed resource. DRBD's metadata goes into free space behind it. */
+/**
+ * Takes an existing file system as the primary of a managed resource. DRBD's metadata goes into free space after the
+ * file system.
+ */
 record DrbdExistingVolumes(DrbdMirror mirror, ExistingVolumes devices) implements ExistingVolumes {
-    /** The device of an interrupted creation is in use by its resource, and has DRBD's signature. */
+    /** Handles an interrupted creation separately, because its device is already in use and has DRBD's signature. */
     @Override
     public ExistingData inspect(String group, String volume, Path device, Claim claim, Call call) throws HostException {
         DrbdVolume side = mirror.side(group, volume);

@@ -88,7 +88,7 @@ public record DrbdFiles(
                         volume.name() + "." + volume.managedDrbd().orElseThrow().id() + ".secret");
     }
 
-    /** A pattern, because drbdadm fails on a plain name that does not exist. */
+    /** Includes the resource file by a glob pattern, because drbdadm fails if a literal file name does not exist. */
     private String stubText(Volume volume) {
         return "# Written by simple-failover. The agent creates the included file after each boot.\ninclude \""
                 + run.resolve(DrbdVolume.resource(volume)) + ".re[s]\";\n";
@@ -179,7 +179,9 @@ public record DrbdFiles(
         return read(Path.of("/proc/drbd")).orElse("").startsWith("version: 9");
     }
 
-    /** A member that is no longer the standby must not be able to take the place of the one that is. */
+    /**
+     * Derives a secret for each pair of members, so that a former standby cannot connect in place of the current one.
+     */
     private String secretOfPair(Volume volume, ManagedDrbd.Secret secret, Set<String> pair) {
         try {
             Mac mac = Mac.getInstance("HmacSHA256");
@@ -229,7 +231,7 @@ public record DrbdFiles(
         long rate = resyncLimit == 0 ? MAX_RATE : Math.max(250, Math.min(MAX_RATE, resyncLimit >> 10));
         String fencing = "fencing " + (local.holds() ? "resource-and-stonith" : "dont-care") + ";";
         boolean version9 = isVersion9();
-        // The handler never lets a frozen primary continue, which one in the host's common section might.
+        // Override any fence-peer handler in the host's common section, which might let a frozen primary continue.
         return String.format(
                 Locale.ROOT,
                 """
@@ -314,7 +316,7 @@ public record DrbdFiles(
             return;
         }
         try {
-            // Durable writes to this name first, and keeps its mode.
+            // Create Durable's temporary file in advance with owner-only permissions, which Durable preserves.
             Path temporary = file.resolveSibling(file.getFileName() + ".new");
             Files.createDirectories(file.resolveSibling(""));
             Files.deleteIfExists(temporary);

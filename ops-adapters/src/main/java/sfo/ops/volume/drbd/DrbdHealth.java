@@ -15,7 +15,10 @@ import sfo.protocol.model.Volume;
 
 /** Diagnoses a DRBD volume from the kernel's last report, without waiting for the monitor of its {@link DrbdVolume}. */
 final class DrbdHealth implements VolumeHealth {
-    /** A resource is also briefly without its disk while it starts or stops. */
+    /**
+     * How long a disk must stay detached to count as failed. It is also briefly detached while the resource starts or
+     * stops.
+     */
     private static final Duration DETACHED_FOR_GOOD = Duration.ofSeconds(10);
 
     private final DrbdVolume side;
@@ -40,8 +43,8 @@ final class DrbdHealth implements VolumeHealth {
     }
 
     /**
-     * DRBD detaches a disk at its first error, and a standby attaches it again. That says nothing about its bad sectors, so
-     * it stays at fault until it is resynced and has been read in full.
+     * DRBD detaches a disk at its first error, and a standby reattaches it. The disk may still have bad sectors, so the
+     * fault remains until the disk has been resynced and read in full.
      */
     Optional<Fault> earlierErrors(DrbdStatus status, long now) {
         if (!status.isDetached()) {
@@ -53,7 +56,7 @@ final class DrbdHealth implements VolumeHealth {
             } else if (status.isEqual()) {
                 side.errors.testReads(disk, volume, now);
             }
-            // A primary's clients are served from the replica after another error.
+            // Not a fault on a primary: after another error, DRBD serves its clients from the replica.
             return side.errors.fault(disk, volume).filter(fault -> !status.isPrimary());
         });
     }
@@ -100,8 +103,9 @@ final class DrbdHealth implements VolumeHealth {
     }
 
     /**
-     * A hung disk is detached, so that the replica completes the requests. A primary without usable data fails them all.
-     * DRBD stops the kernel if a detached disk completes a request later, so this is done only to release the volume.
+     * A hung disk is detached, so that the replica completes the requests. A primary without usable data fails them
+     * all. DRBD crashes the kernel if a detached disk completes a request later, so this is done only to release the
+     * volume.
      */
     @Override
     public boolean cutOff(Call call) throws HostException {
@@ -117,7 +121,7 @@ final class DrbdHealth implements VolumeHealth {
                 side.hold.thaw(volume, now.get(), call);
             }
         }
-        return false; // Its local users must still be ended.
+        return false; // The processes that use the volume must still be stopped.
     }
 
     private boolean isHung(Call call) throws HostException {

@@ -58,12 +58,14 @@ final class DrbdHold {
         armed = Optional.of(false);
     }
 
-    /** Someone else may have changed the setting. */
+    /** Discards the cached setting, because another program may have changed it. */
     void reread() {
         armed = Optional.empty();
     }
 
-    /** Arms a primary that has become synchronous. Returns whether it did, so that {@code now} is outdated. */
+    /**
+     * Enables the write hold on a primary whose replica has caught up. If this returns true, {@code now} is outdated.
+     */
     boolean follow(Volume volume, DrbdStatus now, Call call) throws HostException {
         if (armed.isEmpty() && now.isDetached()) {
             armed = wanted.map(hold -> hold && now.isPrimary()); // DRBD 8.4 keeps the setting with the disk.
@@ -73,7 +75,7 @@ final class DrbdHold {
         }
         MirrorRecord record = side.file.need();
         if (frozen && !now.frozen() && now.isConnected()) {
-            // The link came back by itself. A release that is on its way must not apply to it.
+            // DRBD reconnected by itself. Rename the link, so that a pending release does not apply to it.
             side.file.save(record.linked(RecordStamps.newSession(), "", record.target()));
         }
         frozen = now.frozen();
@@ -172,7 +174,7 @@ final class DrbdHold {
         side.adminReplica(record.volume(), call, "disconnect");
     }
 
-    /** Thaws a primary that nothing has open, so that no write is waiting. */
+    /** Thaws a primary whose device is not open, and which therefore has no waiting writes. */
     void thawUnused(Volume volume, DrbdStatus now, Call call) throws HostException {
         if (DeviceUsers.of(DrbdMirror.managedDevice(volume)).isPresent()) {
             throw new HostException("volume " + volume.name() + " is in use, and its writes wait for the replica vote");

@@ -52,7 +52,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         return find(name);
     }
 
-    /** Whether the layer exists, and lies on this very disk. */
+    /** Whether the layer exists and maps this disk. */
     boolean covers() throws HostException {
         Optional<Path> below = BlockStat.directory(disk);
         try {
@@ -75,7 +75,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         return name + "-" + use.name().toLowerCase(Locale.ROOT);
     }
 
-    /** The links in /dev/mapper need udev. */
+    /** Finds the mapping's device without the links in /dev/mapper, which need udev. */
     private static Optional<Path> find(String mapping) throws HostException {
         try (DirectoryStream<Path> all = Files.newDirectoryStream(Path.of("/sys/block"), "dm-*")) {
             for (Path entry : all) {
@@ -105,7 +105,9 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         }
     }
 
-    /** Ends an interrupted suspension. Earlier releases left no record of theirs. */
+    /**
+     * Resumes the layer after an interrupted suspension, even without a record, because earlier releases wrote none.
+     */
     void recover(Call call) throws HostException {
         suspension.recover();
         if (device().isPresent()) {
@@ -163,7 +165,10 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         }
     }
 
-    /** Writes the store of an {@link Use#OLDER} snapshot back. DRBD must be down. Repeating this finishes it. */
+    /**
+     * Writes the store of an {@link Use#OLDER} snapshot back. DRBD must be down. Call again to finish an interrupted
+     * merge.
+     */
     void merge(Path store, Call call) throws HostException {
         drop(Use.OLDER, call);
         long sectors = sectors(required());
@@ -211,7 +216,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         return found;
     }
 
-    /** An origin passes no discards on, so the layer is one only while it has snapshots. */
+    /** The snapshot-origin target does not forward discards, so the layer uses it only while it has snapshots. */
     private String table(long sectors, boolean origin) {
         return "0 " + sectors + (origin ? " snapshot-origin " + disk : " linear " + disk + " 0");
     }
@@ -252,7 +257,9 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         return (direct.ok() ? direct.out() : exec.need(call, "losetup", "--find", "--show", store.toString())).strip();
     }
 
-    /** Takes effect when the snapshot is removed. It must also run after the caller's deadline. */
+    /**
+     * Detaches the loop device, which takes effect when the snapshot is removed. Runs even after the caller's deadline.
+     */
     private void detach(String loop) throws HostException {
         exec.need(Call.within(Duration.ofSeconds(10)), "losetup", "--detach", loop);
     }

@@ -17,7 +17,7 @@ final class DrbdLink {
     private static final Duration INVITATION = Duration.ofSeconds(10);
 
     private final DrbdVolume side;
-    /** Empty until a primary or a target has named one. */
+    /** The member to connect to; empty until a primary or a target has named one. */
     private Optional<String> peer = Optional.empty();
     /** The claim under which a replica has been trying to connect. */
     private Optional<Claim> invitedBy = Optional.empty();
@@ -58,7 +58,7 @@ final class DrbdLink {
      */
     boolean followAddresses(Volume volume, DrbdStatus now, Call call) throws HostException {
         Map<String, String> current = side.files().addresses().get();
-        // Adjusting would attach a failed disk, unchecked.
+        // Skip a detached disk, because drbdadm adjust would attach it without any checks.
         if (current.equals(addresses) || now.isDetached() || !now.connection().equals("Connecting")) {
             return false;
         }
@@ -89,7 +89,7 @@ final class DrbdLink {
         return now.isStandAlone() && invitedBy.equals(Optional.of(claim));
     }
 
-    /** Whether this replica must stop trying, because its primary may have chosen another one. */
+    /** Whether this replica must stop trying to connect, because its primary may have chosen another replica. */
     boolean isUninvited(Volume volume, DrbdStatus now) {
         if (now.isConnected()) {
             invitedBy = Optional.empty();

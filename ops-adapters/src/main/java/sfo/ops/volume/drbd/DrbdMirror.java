@@ -381,7 +381,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         register(group, volume, false, call);
     }
 
-    /** This copy is going to be served, so it may have writes that its peer lacks, as after the loss of that peer. */
+    /** Accepts writes that the peer lacks, for example after the loss of the peer, because this copy will be served. */
     @Override
     public void adopt(String group, Volume volume, Call call) throws HostException {
         provision(group, volume, true, call);
@@ -418,7 +418,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             }
             if (!ours && now.isStandAlone()) {
                 if (now.disk().equals("Diskless")) {
-                    // Connecting would attach the disk, unchecked.
+                    // Connecting would attach the disk without any checks.
                     String resource = DrbdVolume.resource(volume);
                     throw new HostException(
                             "DRBD resource " + resource + " has no disk attached. Run: drbdadm attach " + resource);
@@ -547,7 +547,8 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 }
                 side.link.pairWith(volume, side.files().memberAt(volume, target.host()), call);
                 if (!equal) {
-                    // The vote tells links apart by name, and the replica offers its last one again.
+                    // A new link needs a new name: the vote identifies links by name, and the replica offers its
+                    // previous name again.
                     session =
                             record.target().equals(Optional.of(target)) ? record.session() : RecordStamps.newSession();
                 }

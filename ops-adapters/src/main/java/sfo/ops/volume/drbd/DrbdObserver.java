@@ -81,7 +81,10 @@ record DrbdObserver(DrbdVolume side) {
         }
     }
 
-    /** A disk that has failed may be unable to store that it is behind, and look current after a reboot. */
+    /**
+     * Records a detached disk. A failed disk may be unable to mark itself outdated, and would look current after a
+     * reboot.
+     */
     private void noteDisk(DrbdStatus now) throws HostException {
         MirrorRecord record = side.file.need();
         if (now.isEqual()) {
@@ -96,7 +99,7 @@ record DrbdObserver(DrbdVolume side) {
         }
     }
 
-    /** Why the disk of a side that is not in use cannot be served. Writes of its own must still be reported. */
+    /** Why the disk of an idle replica cannot be served. The result must not hide the replica's diverged writes. */
     private Optional<String> unusable(MirrorRecord record, Optional<DrbdStatus> now, Call call) {
         if (now.filter(status -> status.isPrimary() || status.isDetached()).isPresent()) {
             return Optional.empty();

@@ -30,7 +30,9 @@ record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
         return side.file.sibling("older");
     }
 
-    /** The store, from the start of a restore to its end. The disk is a mixture of both states meanwhile. */
+    /**
+     * The path of the snapshot store during a restore. Until the restore ends, the disk is a mixture of both states.
+     */
     private Path restoring() {
         return side.file.sibling("older-restoring");
     }
@@ -80,7 +82,7 @@ record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
         return !now.isConnected() && now.isConsistent();
     }
 
-    /** Gives the copy up before it takes the space that the journal needs. */
+    /** Discards the copy before it uses the space that the journal needs. */
     boolean dropIfShortOfSpace(Call call) throws HostException {
         boolean drops = Files.exists(saving()) && space().isExhausted();
         if (drops) {

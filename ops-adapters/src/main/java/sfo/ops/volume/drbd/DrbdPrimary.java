@@ -84,7 +84,7 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
                 record = side.file.need();
                 now = side.up(volume, call);
             }
-            // A side without a usable disk is served from its replica.
+            // A primary without a usable disk serves the data from its replica.
             boolean connected = now.peerHasEveryWrite()
                     && now.peerRole().equals("Secondary")
                     && (now.isEqual() || side.detached.isSet());

@@ -18,7 +18,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 
 /**
- * Covers the time for which a managed resource was down, because DRBD tracks only its own writes. Such a disk is verified
+ * Guards against writes to the disk while a managed resource is down, which DRBD cannot track. Such a disk is verified
  * online once it is mirrored again. The primary then reconnects to copy any difference, as after a scrub. Call with the
  * monitor of the {@link DrbdVolume} held.
  */
@@ -56,7 +56,7 @@ final class DrbdProtection {
         }
     }
 
-    /** Has the layer claim the disk of a resource that is down, and looks for writes since the boot. */
+    /** Locks the disk of a stopped resource by creating its layer, and checks for writes since the boot. */
     void whileDown(Volume volume, Call call) throws HostException {
         Optional<Path> disk = side.backing(volume);
         if (disk.isEmpty()
@@ -73,7 +73,7 @@ final class DrbdProtection {
         try {
             side.addLayer(volume, call);
         } finally {
-            changes.inspect(disk.get(), call); // A mounted disk refuses the layer.
+            changes.inspect(disk.get(), call); // The layer cannot be created on a mounted disk.
         }
         changes.unseal();
     }
@@ -94,7 +94,7 @@ final class DrbdProtection {
         phase = Phase.WAITING;
     }
 
-    /** Starts and follows the verification. Returns whether it has started one, so that {@code now} is outdated. */
+    /** Starts and monitors the verification. Returns true if it started one, in which case {@code now} is outdated. */
     boolean follow(Volume volume, DrbdStatus now, Call call) throws HostException {
         newMetadata = false;
         changes.unseal();

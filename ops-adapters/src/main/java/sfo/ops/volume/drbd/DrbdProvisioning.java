@@ -94,7 +94,7 @@ final class DrbdProvisioning implements DrbdProvider {
         }
     }
 
-    /** Whether this appliance has a replica of this very resource, on the same disk. */
+    /** Whether this appliance has a replica of this exact resource, on the same disk. */
     private boolean isIntact(DrbdVolume side, Volume volume, Call call) throws HostException {
         Optional<Volume> recorded =
                 recorded(side.file).filter(known -> id(known).equals(id(volume)));
@@ -261,7 +261,7 @@ final class DrbdProvisioning implements DrbdProvider {
         side.writeMetadata(volume, source, call);
     }
 
-    /** Without a record, a layer that is left has the name of this volume. */
+    /** Removes the recorded volume's layer. Without a record, any leftover layer is named after {@code volume}. */
     private static void removeLayer(DrbdVolume side, Volume volume, Call call) throws HostException {
         Volume former = recorded(side.file).orElse(volume);
         side.older(former).forget(call);
@@ -295,8 +295,8 @@ final class DrbdProvisioning implements DrbdProvider {
     /** Removes the resource, its files and its metadata. The file system stays on the device. */
     void destroy(DrbdVolume side, Volume volume, Call call) throws HostException {
         if (isRecorded(side, volume)) {
-            // Only an attached disk, or one whose identity was recorded before its metadata, is known to be this
-            // resource's.
+            // Erase metadata only on a disk that is known to belong to this resource: it is attached, or its identity
+            // was recorded before the metadata was written.
             boolean attached = (files.owns(volume)
                             && side.status(volume, call)
                                     .filter(now -> !now.isDetached())

@@ -38,7 +38,7 @@ record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
         boolean alone = !now.isConnected() && !side.isDiscarding(now) && side.wroteAlone(volume, call);
         boolean discardable = side.discardable.isSet();
         if (alone && !discardable && record.role() == Role.SECONDARY && record.sync() == Sync.LOST) {
-            // Only a primary without a disk leaves its replica ahead. Overwriting that needs an operator's consent.
+            // A replica is ahead only if its primary lost its disk. Overwriting it needs an operator's consent.
             side.file.save(record.as(Role.IDLE, Sync.SOLO, record.since()));
             throw new HostException(
                     "the replica of volume " + volume.name() + " has writes that the primary's disk has missed");
@@ -73,7 +73,7 @@ record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
                 .as(Role.SECONDARY, record.role() == Role.PRIMARY ? Sync.LOST : record.sync(), record.since());
     }
 
-    /** Saves what clients wrote here alone as a split-brain copy. */
+    /** Saves the data that was written here while standalone as a split-brain copy. */
     private void keep(MirrorRecord record, Call call) throws HostException {
         SplitBrainCopy kept = side.kept;
         if (kept == null || kept.failed() || !kept.isOf(record)) {

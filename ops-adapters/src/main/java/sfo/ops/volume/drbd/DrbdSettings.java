@@ -70,7 +70,7 @@ record DrbdSettings(boolean version9, List<DrbdPeer> peers) {
         return DrbdPeer.replicas(peers, volume.backing().keySet());
     }
 
-    /** The drbdadm arguments that select the connection to the other appliance and spare all other peers. */
+    /** The drbdadm arguments that select the connection to the other appliance and leave all other peers alone. */
     List<String> replicaConnections(Volume volume) {
         String resource = DrbdVolume.resource(volume);
         List<DrbdPeer> replicas = replicas(volume);

@@ -98,7 +98,7 @@ public record DrbdStatus(
         return disk.equals("Inconsistent");
     }
 
-    /** While this side sends a resync, also a paused one: the part of the device that is in sync. */
+    /** The progress of an outgoing resync, even a paused one, as the part of the device that is in sync. */
     Optional<ResyncProgress> resync() {
         return replication.equals("SyncSource") || replication.equals("PausedSyncS")
                 ? Optional.of(ResyncProgress.copying(Math.max(0, bytes - outOfSync), bytes))

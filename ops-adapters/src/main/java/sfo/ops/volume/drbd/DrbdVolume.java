@@ -52,7 +52,7 @@ final class DrbdVolume {
     @Nullable
     SplitBrainCopy kept;
 
-    /** The record when the kernel was last asked. */
+    /** The record at the time of the last kernel query. */
     Optional<MirrorRecord> looked = Optional.empty();
     /** The kernel's last reported status. It may be read without the monitor. */
     volatile Optional<DrbdStatus> reported = Optional.empty();
@@ -61,7 +61,7 @@ final class DrbdVolume {
     boolean verifying;
     /** Whether the link was lost during the online verify. */
     boolean interrupted;
-    /** Whether the connection may still have the algorithm of a verification. */
+    /** Whether a verification's checksum algorithm may still be set on the connection. */
     boolean mayHaveVerified = true;
 
     /** Whether this agent's last connection attempt carries {@code --discard-my-data}. */
@@ -360,7 +360,9 @@ final class DrbdVolume {
         }
     }
 
-    /** Only the blocks that either side has written since they parted are copied. */
+    /**
+     * Reconnects and discards the local writes. DRBD copies only the blocks that either side wrote since they diverged.
+     */
     void discardOwnWrites(Volume volume, DrbdStatus now, Call call) throws HostException {
         hangUp(volume, now, call);
         publish(volume);

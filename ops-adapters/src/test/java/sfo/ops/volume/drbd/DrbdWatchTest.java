@@ -38,7 +38,7 @@ class DrbdWatchTest {
     private final AtomicInteger failures = new AtomicInteger();
     private volatile boolean failing;
     private volatile String disk = "UpToDate";
-    /** What the agent believes. */
+    /** The state that the agent last read. */
     private volatile Sync known = Sync.NEW;
 
     private DrbdMirror mirror;
