@@ -107,7 +107,7 @@ final class BackingGuard {
             }
             record(call);
         } else if (open) {
-            needOpenByDaemon(); // It was verified before the daemon opened it.
+            needOpenByDaemon(); // The backing was verified before the daemon opened it.
             if (sync == Sync.REPLICATING && recorded().content().isEmpty()) {
                 record(call); // blkid recognizes a new pool only after several transactions.
             }
@@ -144,7 +144,7 @@ final class BackingGuard {
         }
     }
 
-    /** The other tests would wait for a disk that still hangs. */
+    /** Throws while the disk still hangs, because the other checks would block on it. */
     private void needRecovered() throws HostException {
         Optional<DiskProbe> failed =
                 side.failedDisk().filter(disk -> disk.path().equals(backing.path()));

@@ -55,7 +55,7 @@ record BackingIdentity(String device, String content) {
         try {
             return Files.readString(file, StandardCharsets.ISO_8859_1).strip();
         } catch (IOException unsupported) {
-            return ""; // Each kind of device has only some of them.
+            return ""; // Not every kind of device has this attribute.
         }
     }
 

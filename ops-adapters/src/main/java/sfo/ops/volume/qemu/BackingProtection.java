@@ -75,7 +75,7 @@ final class BackingProtection {
                         || (backing.isDevice() ? !device.holds(backing.path()) : backing.hasWritableLoop()));
     }
 
-    /** True once for each change. */
+    /** Logs a change that bypassed the mirror. Returns true only the first time that it sees the change. */
     boolean announceChange(Backing backing) {
         boolean before = announced;
         announced = isChanged();
@@ -89,7 +89,7 @@ final class BackingProtection {
         return changes.trust() == Trust.CHANGED;
     }
 
-    /** Whether a record of the mirror's writes is not enough to make the copies equal. */
+    /** Whether the replicas must be compared, because copying the tracked writes may not make them identical. */
     boolean needsComparison() {
         return changes.trust() != Trust.UNCHANGED;
     }
@@ -122,7 +122,7 @@ final class BackingProtection {
         }
     }
 
-    /** Leaves the backing to others. */
+    /** Ends the protection, so that other programs can use the backing. */
     void end(Call call) throws HostException {
         changes.forget();
         device.release(call);

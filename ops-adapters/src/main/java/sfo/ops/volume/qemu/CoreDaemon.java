@@ -32,7 +32,7 @@ final class CoreDaemon {
     /** The name of the node and export of a point-in-time view of the volume. */
     static final String INSTANT = "instant";
 
-    /** The two names that a replaceable connection below {@link #REMOTE} takes in turn. */
+    /** The two node names between which a replaceable connection below {@link #REMOTE} alternates. */
     private static final List<String> LINKS = List.of("link-0", "link-1");
 
     static final String BACKING = "backing";
@@ -221,7 +221,8 @@ final class CoreDaemon {
     /** Connects to the replica's export. After a link failure, requests wait for {@code wait} seconds and then fail. */
     void connectRemote(Target target, long wait, Call call) throws HostException {
         dropRemote(call);
-        // A connection that waits for ever outlives its certificate, and a job's target cannot be replaced.
+        // A connection that retries forever outlives its certificate. It needs a replaceable node, because a job's
+        // target cannot be changed.
         boolean replaceable = wait == FOREVER_SECONDS;
         keys.use(
                 daemon,
@@ -331,7 +332,7 @@ final class CoreDaemon {
         daemon.execute(call, "block-dirty-bitmap-add", Map.of("node", NODE, "name", name, "granularity", GRANULARITY));
     }
 
-    /** Adds a bitmap that also has everything that {@code from} has now. */
+    /** Adds a bitmap that starts as a copy of {@code from}. */
     void copyBitmap(String from, String name, Call call) throws HostException {
         addBitmap(name, call);
         daemon.execute(
@@ -421,7 +422,10 @@ final class CoreDaemon {
         holdInstant(backing, image, Map.of("type", "nbd"), call);
     }
 
-    /** The same as a read-only file. A replica's NBD server is on TCP, where any connection counts as that of its primary. */
+    /**
+     * Like {@link #holdInstant}, but exports the view as a read-only file. A replica cannot use its NBD server for
+     * this, because any TCP connection to it would be mistaken for the primary's.
+     */
     void holdInstantAt(Path file, Backing backing, Backing image, Call call) throws HostException {
         holdInstant(backing, image, Map.of("type", "fuse", "mountpoint", file.toString()), call);
     }

@@ -64,7 +64,7 @@ record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
         try {
             return backing.sums(first, count, call);
         } catch (HostException e) {
-            // Subclasses stand for a failed open or an interrupt.
+            // Subclasses of IOException indicate a failed open or an interrupt, not a disk error.
             if (e.getCause() instanceof IOException cause && cause.getClass() == IOException.class) {
                 errors.record(backing.path(), DiskErrors.Failure.READ, cause.getMessage() + " on a read");
             }

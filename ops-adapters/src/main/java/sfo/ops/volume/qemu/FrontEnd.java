@@ -57,7 +57,7 @@ final class FrontEnd {
         return folder.resolve("nbd");
     }
 
-    /** The device or file that is the volume. */
+    /** The device or file that exposes the volume. */
     Path disk() {
         return devices.of(socket()).orElse(file());
     }
@@ -66,7 +66,7 @@ final class FrontEnd {
         return folder.resolve("disk");
     }
 
-    /** Whether requests are passed on. */
+    /** Whether the front end is forwarding requests. */
     boolean running() throws HostException {
         return daemon.running() || devices.isConnected(socket());
     }
@@ -119,7 +119,10 @@ final class FrontEnd {
         daemon.start(arguments(), call);
     }
 
-    /** OpenZFS would divide a device into partitions, and a pool that was made on a file has none. */
+    /**
+     * ZFS volumes use a file. OpenZFS would partition a device, and a pool that was created on a file has no
+     * partitions.
+     */
     private boolean wantsDevice(Volume volume) {
         return kernel && volume.fileSystem() != Volume.FileSystem.ZFS;
     }

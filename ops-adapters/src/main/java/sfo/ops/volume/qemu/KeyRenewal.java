@@ -18,8 +18,8 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /**
- * Brings renewed certificates into the daemons of volumes with the policy BLOCK. Those daemons reconnect by themselves,
- * with the certificates that they once read. Other volumes need nothing: their agents create each link again.
+ * Loads renewed certificates into the daemons of volumes with the policy BLOCK. Those daemons reconnect by themselves,
+ * with the certificates that they last loaded. Other volumes need nothing: their agents create each link again.
  */
 final class KeyRenewal {
     private static final Logger LOG = LoggerFactory.getLogger(KeyRenewal.class);

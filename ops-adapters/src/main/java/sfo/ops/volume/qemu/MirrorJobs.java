@@ -208,7 +208,7 @@ final class MirrorJobs {
     }
 
     /**
-     * Copies to the remote what {@link CoreDaemon#beginRound} has selected.
+     * Copies the ranges that {@link CoreDaemon#beginRound} selected to the replica.
      *
      * @param limited whether the rate limit applies
      * @param listener called repeatedly with the progress of this copy

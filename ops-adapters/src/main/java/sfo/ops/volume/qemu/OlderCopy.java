@@ -34,7 +34,7 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
         return folder.resolve(side.group + "." + side.name + ".older");
     }
 
-    /** The closed file, from the start of a restore to its end. */
+    /** The path of the closed qcow2 file during a restore. */
     private Path restoring() {
         return folder.resolve(side.group + "." + side.name + ".older-restoring");
     }
@@ -95,7 +95,7 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
         side.core.layOver(FILTER, call);
     }
 
-    /** Gives the copy up before it takes the space that the journal and the replicas need. */
+    /** Discards the copy before it uses the space that the journal and the replicas need. */
     void dropIfShortOfSpace(Call call) throws HostException {
         if (Files.exists(saving()) && space().isExhausted()) {
             LOG.warn("Giving up the older state of {}/{}: {} is nearly full", side.group, side.name, folder);

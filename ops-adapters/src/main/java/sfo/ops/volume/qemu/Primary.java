@@ -177,7 +177,8 @@ final class Primary {
             return;
         }
         if (side.vote.isLost()) {
-            release(side, record.session(), true, call); // With clients left, callers await the release first.
+            // If the volume still has clients, callers first wait for the write hold to be released.
+            release(side, record.session(), true, call);
             return;
         }
         if (record.sync() == Sync.BLOCKED) {
@@ -224,7 +225,10 @@ final class Primary {
         side.vote.release();
     }
 
-    /** A held link that breaks now would keep the last flush waiting for ever. */
+    /**
+     * Stops the mirror. A time limit is needed with a write hold: if the link broke now, the last flush would wait
+     * forever.
+     */
     private static void endMirror(QemuVolume side, Call call) throws HostException {
         boolean bounded = side.needRecord().volume().onLinkLoss() == Volume.LinkLoss.SOLO
                 && !side.needRecord().volume().mirrorsAsynchronously();

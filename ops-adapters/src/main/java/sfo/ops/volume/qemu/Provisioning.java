@@ -59,7 +59,7 @@ final class Provisioning {
         }
     }
 
-    /** An operator who believes that this is the replica's disk also learns why it was not recognized. */
+    /** Throws if the backing holds data. The error also explains why it was not recognized as the replica's disk. */
     private void needEmpty(Call call) throws HostException {
         try {
             guard.needEmpty(call);
@@ -69,7 +69,7 @@ final class Provisioning {
         }
     }
 
-    /** Also finds a volume whose backing is a file, or is not held at present. */
+    /** Throws if another volume uses the path, even if its backing is a file or is not currently locked. */
     static void needNoOtherVolume(QemuMirror mirror, QemuVolume side, Path path) throws HostException {
         for (RecordFile other : RecordFile.all(mirror.records())) {
             if (other.group.equals(side.group) && other.volume.equals(side.name)) {
@@ -124,7 +124,7 @@ final class Provisioning {
         }
     }
 
-    /** The recovered volume counts as having writes of its own, so that no peer overwrites it unasked. */
+    /** Marks the recovered volume as diverged, so that no peer overwrites it without an operator's consent. */
     void recover(Call call) throws HostException {
         checkRecoverable(call);
         if (side.record().isEmpty()) {

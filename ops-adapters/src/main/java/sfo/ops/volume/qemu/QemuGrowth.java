@@ -25,7 +25,7 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
  * restarted while writes are paused. No write is acknowledged in between, so the copies stay equal and need no resync.
  */
 public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
-    /** A replica believes that it is equal to its primary only for this long after their link ended. */
+    /** How long after the link ends a replica still accepts that it is identical to its primary. */
     private static final Duration FRESH = Duration.ofSeconds(5);
 
     @Override
@@ -142,7 +142,8 @@ public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
             needReplicating(side, call);
             return target;
         } catch (HostException e) {
-            // As after any link failure, the standby must see this appliance outlive the link before it writes alone.
+            // As after any link failure, wait before writing standalone, so that the standby sees this appliance alive
+            // after the link has ended.
             LockSupport.parkNanos(Timings.PRIMARY_TIMEOUT.toNanos());
             side.goesAlone();
             throw e;

@@ -165,7 +165,7 @@ final class QemuVolume {
         return file.need();
     }
 
-    /** A definition from before the volume grew must not cut off the end of its file system. */
+    /** Keeps the larger size, so that a definition from before the volume grew cannot truncate its file system. */
     Volume neverShrunk(Volume volume) throws HostException {
         return volume.withBytes(Math.max(volume.bytes(), needRecord().volume().bytes()));
     }
@@ -351,7 +351,7 @@ final class QemuVolume {
             if (connected) {
                 return;
             }
-            stopResync(call); // It could wait for the link for days.
+            stopResync(call); // The resync could wait for the link for days.
         }
         MirrorJobs.Mirroring job = jobs.mirror(call);
         boolean mirrors = now.sync() == Sync.REPLICATING || now.sync() == Sync.BLOCKED;
@@ -520,7 +520,10 @@ final class QemuVolume {
         return resync != null && resync.underWay();
     }
 
-    /** While the volume is SYNCING: of the comparison or delta copy if one runs, otherwise of the full copy. */
+    /**
+     * The progress while SYNCING: that of the comparison or delta copy if one is running, and otherwise that of the
+     * full copy.
+     */
     Optional<ResyncProgress> resyncProgress(Call call) throws HostException {
         return resync != null && resync.underWay() ? Optional.of(resync.progress()) : jobs.mirrorProgress(call);
     }

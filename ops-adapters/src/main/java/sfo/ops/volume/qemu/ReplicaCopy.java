@@ -19,7 +19,7 @@ import sfo.protocol.model.Volume;
 
 /**
  * A writable point-in-time copy of a replica that goes on replicating. The replica's daemon saves each block before the
- * primary overwrites it, and a daemon of the copy's own keeps what is written to the copy. Only changed blocks take space.
+ * primary overwrites it, and a separate daemon stores what is written to the copy. Only changed blocks take space.
  */
 public final class ReplicaCopy implements PointInTimeCopy {
     private final QemuMirror mirror;
@@ -30,8 +30,10 @@ public final class ReplicaCopy implements PointInTimeCopy {
     private final StorageDaemon daemon;
 
     /**
-     * @param scratch a directory of its own for the changed blocks
-     * @param run a directory of its own for sockets and mount points
+     * Describes a copy of the volume.
+     *
+     * @param scratch a dedicated directory for the changed blocks
+     * @param run a dedicated directory for sockets and mount points
      */
     public ReplicaCopy(QemuMirror mirror, String group, Volume volume, Path scratch, Path run) {
         this.mirror = mirror;

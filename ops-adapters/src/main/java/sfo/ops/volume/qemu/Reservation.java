@@ -20,7 +20,10 @@ import sfo.protocol.model.ReasonCode;
  * @param marker exists while the whole file is reserved
  */
 record Reservation(Exec exec, Backing backing, Path marker) {
-    /** The others either copy on write, which defeats a reservation, or are in memory. */
+    /**
+     * The file systems on which space can be reserved. Others are copy-on-write, which defeats a reservation, or in
+     * memory.
+     */
     private static final Set<String> FILE_SYSTEMS = Set.of("ext4", "xfs");
 
     private static final long LEAST_LEFT = 16L << 20;
@@ -89,7 +92,7 @@ record Reservation(Exec exec, Backing backing, Path marker) {
         return !isHeld() && Files.isRegularFile(backing.path());
     }
 
-    /** The daemon runs as root, and may use the blocks that are kept from other users. */
+    /** The free space, including the blocks reserved for root, because the daemon runs as root. */
     private long free() {
         return backing.path().toFile().getFreeSpace();
     }

@@ -29,7 +29,7 @@ final class Resync {
     private static final Duration LIMIT = Duration.ofDays(30);
 
     /**
-     * The attempts at the last round. A pool cannot be frozen, so a write may arrive between that round and the
+     * How often the final round is attempted. A pool cannot be frozen, so a write may arrive between that round and the
      * mirror's start.
      */
     private static final int LAST_ROUNDS = 10;
@@ -46,7 +46,7 @@ final class Resync {
     private volatile ResyncProgress progress;
 
     /**
-     * @param begun the record as it was when this began
+     * @param begun the record at the start of the resync
      * @param differences present if they must first be found, and added to {@link #DIFFERENT}
      */
     Resync(Exec exec, QemuVolume side, MirrorRecord begun, Optional<Differences> differences) {

@@ -32,9 +32,11 @@ final class Secondary {
     /** The base of a replica that has data from an unknown session. */
     static final String SOME = "?";
 
-    /** A daemon that has not closed its export by then is hung. */
+    /** A daemon that takes longer than this to close its export is considered hung. */
     private static final Duration STOP = Duration.ofSeconds(1);
-    /** The same during a resync, when a busy disk may delay it and the {@link OlderCopy} would end with the daemon. */
+    /**
+     * The longer limit during a resync, when the disk is busy and killing the daemon would lose the {@link OlderCopy}.
+     */
     private static final Duration STOP_DURING_RESYNC = Duration.ofSeconds(10);
 
     private Secondary() {}

@@ -25,7 +25,7 @@ import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 import sfo.testing.Invariants;
 
-/** Nothing but the mirror writes to a backing unnoticed. */
+/** Writes to a backing that bypass the mirror are prevented or detected. */
 @HostTest
 class BackingProtectionTest extends Sandbox {
     private static final Claim CLAIM = claim(1, "a");
@@ -112,7 +112,10 @@ class BackingProtectionTest extends Sandbox {
         assertThat(protection().changes.trust()).isEqualTo(Trust.UNCHANGED);
     }
 
-    /** The disk's image stands for a rescue system: this kernel's counters of the device see nothing. */
+    /**
+     * Simulates a rescue system by writing to the disk's image, which bypasses this kernel's I/O counters for the
+     * device.
+     */
     @ParameterizedTest
     @EnumSource(names = {"EXT4", "XFS", "BTRFS"})
     void journalReplayInARescueSystemIsRepaired(FileSystem type) throws Exception {

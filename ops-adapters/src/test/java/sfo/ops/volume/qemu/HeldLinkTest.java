@@ -24,7 +24,7 @@ import sfo.testing.Invariants;
 
 /** A link that holds writes until they are released (ADR 0011), on real daemons. */
 @HostTest
-@Order(1) // Mostly waits, so it starts first.
+@Order(1) // Starts first, because it spends most of its time waiting.
 class HeldLinkTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
 

@@ -22,7 +22,7 @@ import sfo.testing.HostTest;
 
 /** The daemons of a volume with the policy BLOCK follow their certificate files while a client writes. */
 @HostTest
-@Order(1) // Mostly waits, so it starts first.
+@Order(1) // Starts first, because it spends most of its time waiting.
 class KeyRenewalTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
 

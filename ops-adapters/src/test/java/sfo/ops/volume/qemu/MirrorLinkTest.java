@@ -49,7 +49,7 @@ import sfo.testing.Invariants;
 
 /** How a mirror handles broken links, returning appliances and outdated claims. */
 @HostTest
-@Order(1) // Mostly waits, so it starts first.
+@Order(1) // Starts first, because it spends most of its time waiting.
 class MirrorLinkTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
     private static final Claim SECOND = claim(2, "b");
@@ -183,7 +183,7 @@ class MirrorLinkTest extends Sandbox {
         return side.mirror.sums(GROUP, volume, first, count, call());
     }
 
-    /** The limit keeps the copy running, and the client overwrites what it has not reached. */
+    /** The rate limit keeps the resync running while the client overwrites blocks that are not yet copied. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aResyncThatFailsDoesNotFailAClientsWrite(boolean compares) throws Exception {
@@ -204,7 +204,7 @@ class MirrorLinkTest extends Sandbox {
                 .filter(progress -> progress.phase().equals(ResyncProgress.COPYING) && progress.doneBytes() > 0)
                 .isPresent());
 
-        pair.a.mirror.close(); // Without an agent, nothing ends the copy before the write meets it.
+        pair.a.mirror.close(); // Without an agent, the copy job is still running when the write arrives.
         pair.b.kill(volume);
         writeRandom(file, 64);
 

@@ -82,7 +82,7 @@ public final class MirrorPair {
         authority = new CertificateAuthority(sandbox.dir.resolve("keys"));
         a = new Appliance("a", "10.79.0.1", exec);
         b = new Appliance("b", "10.79.0.2", exec);
-        // Before any daemon ends, because an unmount may wait for the replica.
+        // Unmount before stopping any daemon, because an unmount may wait for the replica.
         List.of(a, b).forEach(each -> sandbox.atEnd(() -> Mounts.unmount(exec, each.point(), call())));
     }
 
@@ -95,7 +95,7 @@ public final class MirrorPair {
                 "v1", type == FileSystem.EXT4 ? SMALL : LARGE, type, mode, loss, Samples.MIRROR_PORT, Map.of());
     }
 
-    /** Otherwise the mirrors poll their daemons ten times a second. */
+    /** Uses the default polling interval. Without this call, the mirrors poll their daemons ten times a second. */
     void useDefaultTick() {
         tick = QemuMirror.TICK;
         a.restartAgent();
@@ -340,7 +340,7 @@ public final class MirrorPair {
             QemuVolume side = mirror.side(GROUP, volume.name());
             side.lock.lock();
             try {
-                side.protection.changes.stopWatching(); // It would flush the disk.
+                side.protection.changes.stopWatching(); // The watcher would flush the disk.
                 side.protection.device.release(call());
                 killDaemons(volume);
             } finally {

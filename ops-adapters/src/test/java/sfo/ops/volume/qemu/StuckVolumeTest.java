@@ -20,7 +20,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 
-/** When a storage daemon that does not respond is killed. */
+/** Tests the conditions under which an unresponsive storage daemon is killed. */
 @HostTest
 class StuckVolumeTest extends Sandbox {
     private final MirrorPair pair = new MirrorPair(this);

@@ -45,7 +45,7 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
             -----END DH PARAMETERS-----
             """;
 
-    /** What is set up with the keys: a server or a connection. */
+    /** Sets up a server or a connection with the keys. */
     public interface Use {
         /** @param keys the name by which the daemon's commands refer to them */
         void with(String keys) throws HostException;
@@ -66,7 +66,9 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
         return Files.exists(held(endpoint)) && Arrays.equals(read(held(endpoint)), current());
     }
 
-    /** For a daemon that an earlier release set up, which kept no record. */
+    /**
+     * Records the current certificates as loaded, for a daemon started by an earlier release that kept no such record.
+     */
     public void assumeHeld(String endpoint) throws HostException {
         if (!Files.exists(held(endpoint))) {
             recordHeld(endpoint, current());

@@ -27,7 +27,7 @@ public final class ErrorHold {
     private final Path held;
     private final Path passed;
 
-    /** Empty until this run of the agent has set it. */
+    /** Whether errors are to be held; empty until this run of the agent has set it. */
     private Optional<Boolean> wanted = Optional.empty();
 
     private OptionalLong heldSince = OptionalLong.empty();
@@ -97,12 +97,14 @@ public final class ErrorHold {
         return isHolding();
     }
 
-    /** Until the disk is found to work, clients do not wait for it a second time. */
+    /** Allows errors to be held again. Until this call, a failed disk does not make clients wait a second time. */
     public synchronized void onDiskWorks() throws HostException {
         rename(passed, armed);
     }
 
-    /** In the order of the renames, so that a reader cannot miss the file. */
+    /**
+     * The state file's possible names, in the order of the renames, so that a concurrent reader cannot miss the file.
+     */
     private List<Path> states() {
         return List.of(armed, held, passed);
     }

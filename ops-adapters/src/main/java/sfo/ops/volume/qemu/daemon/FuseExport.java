@@ -11,7 +11,7 @@ import sfo.ops.exec.Exec;
 public final class FuseExport {
     private final Exec exec;
 
-    /** The modification time of the program that was last found to have it. */
+    /** The modification time of the QEMU binary that was last found to support FUSE exports. */
     private volatile long confirmed = -1;
 
     public FuseExport(Exec exec) {

@@ -18,7 +18,7 @@ public final class LinkEvidence {
         }
     }
 
-    /** The volume acknowledges no more writes. */
+    /** Records the time at which the volume stopped acknowledging writes. */
     public synchronized void onStopped(long now) {
         if (stoppedAt.isEmpty()) {
             stoppedAt = OptionalLong.of(now);

@@ -18,10 +18,12 @@ import sfo.protocol.model.MirrorState.Sync;
 public final class VoteHold {
     private static final Duration VOTE_TIMEOUT = Duration.ofSeconds(10);
 
-    /** Exists while new links must hold writes. It survives a reboot. */
+    /** A marker file that exists while new links must hold writes. It survives a reboot. */
     private final Path setting;
 
-    /** Exists from the start of a held link until its release, whatever becomes of the link. */
+    /**
+     * A marker file that exists from the start of a link with a write hold until its release, even if the link breaks.
+     */
     private final Path promise;
 
     private final Condition released;
@@ -92,7 +94,7 @@ public final class VoteHold {
         }
     }
 
-    /** Whether writes are waiting, or would be, for a link that is down. */
+    /** Whether the link is down, so that any write has to wait. */
     public boolean isLost() {
         return lost;
     }
