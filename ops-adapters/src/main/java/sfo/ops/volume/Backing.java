@@ -60,7 +60,7 @@ public record Backing(Path path, Volume volume) {
         }
     }
 
-    /** The signatures on a device, for people; empty if it has none. */
+    /** Describes the signatures on a device; empty if it has none. */
     public String signatures(Exec exec, Call call) throws HostException {
         return exec.need(call, "wipefs", "--noheadings", "--output", "TYPE,LABEL", "--", path.toString())
                 .lines()
@@ -82,7 +82,7 @@ public record Backing(Path path, Volume volume) {
         }
     }
 
-    /** Whether the file exists and is more than a hole. */
+    /** Whether the file exists and is not entirely sparse. */
     public boolean hasData() throws HostException {
         try {
             return Files.exists(path) && Native.nextData(path, 0) != Long.MAX_VALUE;

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 /**
  * The kernel's I/O counters of a block device.
  *
- * @param completed reads and writes that have ended
+ * @param completed reads and writes that have completed
  * @param sectors 512-byte sectors that were read or written
  */
 public record BlockStat(long completed, long sectors, long inFlight) {

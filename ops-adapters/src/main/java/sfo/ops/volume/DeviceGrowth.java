@@ -9,7 +9,7 @@ public interface DeviceGrowth {
     /** Throws if the backing cannot hold the volume's size. */
     void check(String group, Volume volume, Call call) throws HostException;
 
-    /** @param prepared the size that was prepared last, or 0 */
+    /** @param prepared the size of the previous preparation in bytes, or 0 if there was none */
     default void prepare(String group, Volume volume, long prepared, Call call) throws HostException {}
 
     /** Returns once the primary's device and its replica have the volume's size. */

@@ -38,7 +38,9 @@ public final class DeviceUsers {
         }
     }
 
-    /** Virtual machines and iSCSI targets do not open their disks exclusively. */
+    /**
+     * Finds a process that has the device open. Virtual machines and iSCSI targets do not open their disks exclusively.
+     */
     private static Optional<String> process(Path real) throws IOException {
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
             for (Path process : processes) {

@@ -12,8 +12,10 @@ import sfo.ops.exec.Durable;
 /** The identity of a shared disk or DRBD backing device, stored as {@code VOLUME.disk-id} beside the mirror record. */
 public record DiskIdFile(Path path) {
     /**
-     * @param uuid of the file system or pool
-     * @param wwid of the hardware, which tells a disk from its clones; empty if unknown
+     * Identifies a disk.
+     *
+     * @param uuid the UUID of the file system or pool
+     * @param wwid the hardware ID, which distinguishes a disk from its clones; empty if unknown
      */
     public record Id(String uuid, String wwid) {}
 

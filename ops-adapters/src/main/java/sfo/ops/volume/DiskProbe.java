@@ -42,7 +42,7 @@ public final class DiskProbe {
                 Fault.Kind.DISK, volume.name(), hangs, "disk " + path + " of volume " + volume.name() + " " + problem);
     }
 
-    /** What is wrong with the disk, as far as that shows without waking it. */
+    /** Returns a fault that can be detected without waking the disk. */
     public Optional<Fault> inspect(Volume volume) {
         try {
             if (!Files.exists(path)) {
@@ -96,7 +96,7 @@ public final class DiskProbe {
         return Long.parseLong(Files.readString(file).strip());
     }
 
-    /** Reads the first block, past the cache. */
+    /** Reads the first block, bypassing the page cache. */
     public Optional<Fault> read(Volume volume) throws HostException {
         read.start(
                 Duration.ZERO,
@@ -104,7 +104,7 @@ public final class DiskProbe {
         return outcome(volume, read, "reads", READ_WAIT);
     }
 
-    /** A disk that hangs may still answer a read from its own cache, but not a flush. */
+    /** Also flushes, because a hung disk may still answer reads from its own cache. */
     public Optional<Fault> readAndFlush(Volume volume, Duration flushWait) throws HostException {
         Optional<Fault> fault = read(volume);
         if (fault.isPresent()) {
@@ -135,7 +135,7 @@ public final class DiskProbe {
         }
     }
 
-    /** The system's error text at the end of a command's complaint. */
+    /** Extracts the system error text from the end of a command's error message. */
     public static String cause(Exec.Output failed) {
         String line = failed.err().lines().findFirst().orElse("exit status " + failed.exit());
         return line.substring(line.lastIndexOf(": ") + 1).strip();

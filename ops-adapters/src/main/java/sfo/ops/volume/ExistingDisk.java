@@ -137,7 +137,7 @@ public final class ExistingDisk {
                 .toList();
         if (numbers.isEmpty()) {
             if (tags.containsKey("TYPE")) {
-                return; // A boot loader's signature in front of the file system.
+                return; // The apparent partition table is only a boot loader's signature.
             }
             throw new HostException(table + " without partitions, so there is no data to keep");
         }

@@ -16,7 +16,7 @@ public interface Growth {
     /** For hosts whose volumes have no fixed size. */
     Growth UNSIZED = new Growth() {};
 
-    /** What the primary asks of the appliance with the replica. */
+    /** The requests that the primary sends to the replica's appliance. */
     interface Replica {
         /** Throws unless that appliance has stored the new size. */
         void confirm() throws HostException;
@@ -31,7 +31,7 @@ public interface Growth {
     /** Enlarges the backing, and records on disk that the file system has yet to grow. */
     default void prepare(String group, Volume volume, Call call) throws HostException {}
 
-    /** Whether a prepared size has been committed, and has not been finished on this appliance. */
+    /** Whether a new size has been committed, but this appliance has not finished growing the volume. */
     default boolean isPending(String group, Volume volume) throws HostException {
         return false;
     }
@@ -40,8 +40,8 @@ public interface Growth {
     default void finish(String group, Volume volume, Replica replica, Call call) throws HostException {}
 
     /**
-     * On the replica: opens a new export of the new size. The primary has paused its writes and ended {@code link} in order,
-     * so both copies are equal.
+     * On the replica: opens a new export of the new size. The primary has paused its writes and ended {@code link}
+     * cleanly, so both copies are equal.
      */
     default Target reopen(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
         throw new HostException("volume " + volume.name() + " has no export to reopen");

@@ -18,7 +18,7 @@ import sfo.protocol.plan.Resource;
  * return within the call's deadline.
  */
 public interface Mirror extends VolumeLifecycle, PrimaryRole, ReplicaRole, WriteHolding, Comparison {
-    /** The step adapters that make a volume primary, and mirrored in a hand-over. */
+    /** The adapter for the plan step that promotes a volume to primary. */
     Adapter<Resource.PrimaryVolume> primary();
 
     Adapter<Resource.MirroredVolume> mirrored();
@@ -58,7 +58,7 @@ public interface Mirror extends VolumeLifecycle, PrimaryRole, ReplicaRole, Write
     /** The blocking requests that a primary makes to its replica while it connects. */
     @FunctionalInterface
     interface OtherSide {
-        /** Both sides are equal: nothing is copied. */
+        /** For replicas that are already identical, so that nothing is copied. */
         OtherSide EQUAL = () -> {};
 
         /** Returns once the replica has recorded that a resync begins; see {@link Mirror#targetBegins}. */

@@ -10,13 +10,15 @@ public interface PointInTimeCopy {
     @FunctionalInterface
     interface Factory {
         /**
-         * @param scratch a directory of its own for the changed blocks
-         * @param run a directory of its own for sockets and mount points
+         * Describes a copy of the volume.
+         *
+         * @param scratch a dedicated directory for the changed blocks
+         * @param run a dedicated directory for sockets and mount points
          */
         PointInTimeCopy copy(String group, Volume volume, Path scratch, Path run);
     }
 
-    /** The file or device that is the copy. */
+    /** The file or device that exposes the copy. */
     Path disk();
 
     void take(Call call) throws HostException;
@@ -24,6 +26,6 @@ public interface PointInTimeCopy {
     /** Names the replica's link and state. The copy may break when they change. */
     String source() throws HostException;
 
-    /** Removes whatever exists of the copy, also after a crash. Its file system must be unmounted. */
+    /** Removes the copy, or what a crash left of it. Its file system must be unmounted. */
     void drop(Call call) throws HostException;
 }

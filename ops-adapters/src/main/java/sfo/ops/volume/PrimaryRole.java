@@ -27,12 +27,12 @@ public interface PrimaryRole {
     default void serves(String group, Volume volume, Call call) throws HostException {}
 
     /**
-     * Stops the mirror cleanly after delivering the last write, and continues standalone. A held link first waits for
-     * its release.
+     * Stops the mirror cleanly after delivering the last write, and continues standalone. If the link has a write hold,
+     * waits for its release first.
      */
     void disconnect(String group, Volume volume, Call call) throws HostException;
 
-    /** The same for a volume that no client uses any more, which needs no release. */
+    /** Like {@link #disconnect}, for a volume without clients. Does not wait for the write hold to be released. */
     default void disconnectUnused(String group, Volume volume, Call call) throws HostException {
         disconnect(group, volume, call);
     }
@@ -52,10 +52,10 @@ public interface PrimaryRole {
     }
 
     /**
-     * Ends a working link at once, unless the volume has another by now. The caller has made sure that the primary may write
-     * alone. The default leaves the link to its timeout.
+     * Closes a working link at once, unless a newer link has replaced it. The caller must have ensured that the primary
+     * may write standalone. The default does nothing, and lets the link time out.
      *
-     * @param first runs before that, while this volume acknowledges no write
+     * @param first runs before the link is closed, while this volume acknowledges no write
      */
     default void endLink(String group, Volume volume, String link, Optional<WhilePaused> first, Call call)
             throws HostException {}

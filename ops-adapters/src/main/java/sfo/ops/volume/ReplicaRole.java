@@ -31,6 +31,9 @@ public interface ReplicaRole {
      */
     void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException;
 
-    /** Closes the export. A replica in sync is recorded CLEAN if the primary stopped cleanly, else LOST since now. */
+    /**
+     * Closes the export. An up-to-date replica is recorded as CLEAN if the primary stopped cleanly, and otherwise as
+     * LOST from now on.
+     */
     void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException;
 }

@@ -6,12 +6,12 @@ import sfo.ops.volume.fs.CreatedDirectories;
 
 /** A directory that receives saved blocks, and may share its file system with the journal and with replicas. */
 public record ScratchSpace(Path directory) {
-    /** Whether there is room to begin. */
+    /** Whether there is enough free space to start saving blocks. */
     public boolean isAmple() {
         return hasMargins(2);
     }
 
-    /** Whether the saved blocks must be given up. */
+    /** Whether free space is so low that the saved blocks must be discarded. */
     public boolean isExhausted() {
         return !hasMargins(1);
     }
@@ -21,7 +21,7 @@ public record ScratchSpace(Path directory) {
         return store.getUsableSpace() >= count * Math.max(SplitBrainCopy.ROOM_LEFT, store.getTotalSpace() / 50);
     }
 
-    /** What the status says of an inconsistent replica. */
+    /** The status text for an inconsistent replica. */
     public String describeOlderCopy(boolean exists) {
         return exists
                 ? "its state from before the resync is kept"

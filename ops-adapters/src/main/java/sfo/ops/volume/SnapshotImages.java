@@ -22,7 +22,7 @@ import sfo.protocol.model.Volume;
  * sparse copy of the volume as of the start of the copy, made while clients keep writing.
  */
 public record SnapshotImages(String group, Volume volume, Path folder, Source source) implements Snapshots {
-    /** An engine's way to copy a served volume as of one instant. */
+    /** Makes a point-in-time copy of a served volume, in an engine-specific way. */
     public interface Source {
         /** @param image an empty file */
         void copyTo(Backing image, Call call) throws HostException;

@@ -90,7 +90,7 @@ public final class SplitBrainCopy {
         return found;
     }
 
-    /** The state with the volume's finished copies in that folder. */
+    /** Adds the volume's finished copies in that directory to the state. */
     public static MirrorState listed(MirrorState state, Path folder) throws HostException {
         List<String> copies =
                 in(folder, state.volume()).stream().map(Path::toString).toList();

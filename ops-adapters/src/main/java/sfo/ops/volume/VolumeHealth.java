@@ -8,15 +8,18 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.Volume;
 
-/** What a back end can find out and do below the file system of one volume. No method waits long for a hung part. */
+/**
+ * Diagnoses and recovers the storage below one volume's file system. No method blocks for long on a hung disk or
+ * daemon.
+ */
 public interface VolumeHealth {
     /** What the write probe of a served volume has seen. */
     enum Symptom {
-        /** There is no probe, so only what shows without I/O counts. */
+        /** No probe is running, so only faults that are visible without I/O are reported. */
         UNUSED,
         NONE,
         FAILS,
-        /** Requests to the volume's device do not end. */
+        /** Requests to the volume's device do not complete. */
         HANGS,
         /** The volume could not be released, and no probe shows whether it has pending requests. */
         STUCK
@@ -30,12 +33,12 @@ public interface VolumeHealth {
         return false;
     }
 
-    /** Whether requests are waiting on purpose, because the disk has failed one and a handover may follow. */
+    /** Whether requests are being held after a disk error, because a handover may follow. */
     default boolean holdsError() {
         return false;
     }
 
-    /** Holds no more errors until the group is served again. Call once no client can see them. */
+    /** Stops holding back I/O errors until the group is served again. Call only when no client can see the errors. */
     default void passErrors() throws HostException {}
 
     /** The name of the volume's disk in messages. */
@@ -46,7 +49,7 @@ public interface VolumeHealth {
     /** See {@link sfo.ops.api.HealthProbes#killHung}. */
     default void killHung(Call call) throws HostException {}
 
-    /** Fails every pending and future request to the volume, and returns whether it can do that. */
+    /** Fails every pending and future request to the volume. Returns false if the back end cannot do that. */
     default boolean cutOff(Call call) throws HostException {
         return false;
     }

@@ -28,7 +28,7 @@ public interface VolumeLifecycle {
         return existing().inspect(group, volume, device, claim, call);
     }
 
-    /** Whether the volume is defined with another engine than the one that still runs it here. */
+    /** Whether the definition names a different engine from the one that still runs the volume here. */
     default boolean isConverting(String group, Volume volume) throws HostException {
         return false;
     }
@@ -55,7 +55,7 @@ public interface VolumeLifecycle {
         adopt(group, volume, call);
     }
 
-    /** Makes the backing (a sparse file of the volume's size; a device must be large enough) and the record NEW. */
+    /** Creates the backing and a record in state NEW. A file is created sparse, and a device must be large enough. */
     void create(String group, Volume volume, Call call) throws HostException;
 
     /**

@@ -7,9 +7,9 @@ import sfo.protocol.model.Volume;
 /** The part of a {@link Mirror} that keeps a primary from writing alone. The defaults hold nothing. */
 public interface WriteHolding {
     /**
-     * Sets whether the primary acknowledges no write for ten seconds after it loses its replica, instead of continuing standalone
-     * at once. An automatic failover relies on that. The primary then also holds the errors of its disk back for a
-     * handover (ADR 0012). The setting outlasts the agent.
+     * Sets whether the primary holds writes for ten seconds after losing its replica, instead of continuing standalone
+     * at once. Automatic failover relies on that. If set, the primary also holds back disk errors to allow a handover
+     * (ADR 0012). The setting survives an agent restart.
      */
     default void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {}
 
@@ -20,7 +20,7 @@ public interface WriteHolding {
     default void holdUntilReleased(String group, Volume volume, boolean hold) throws HostException {}
 
     /**
-     * Lets a primary continue without its replica, unless it has another link by now.
+     * Lets a primary continue without its replica, unless a newer link has replaced {@code link}.
      *
      * @param discardable whether the writes from now on do not count as diverged
      */

@@ -29,18 +29,18 @@ import sfo.protocol.model.Volume;
  */
 public final class DiskErrors {
     private static final Logger LOG = LoggerFactory.getLogger(DiskErrors.class);
-    /** The pause between an error and the next test, which must not wear a failing disk out. */
+    /** The pause between an error and the next test, so that testing does not wear out a failing disk. */
     static final Duration QUIET = Duration.ofSeconds(30);
 
     private static final Duration READ_LIMIT = Duration.ofMinutes(10);
     private static final long STEP_MIB = 64;
 
-    /** The names are stored. */
+    /** The kinds of failed request. Their names are stored on disk and must not change. */
     public enum Failure {
         READ,
         /** A write of the mirror, which the next resync repeats. */
         REPLICA_WRITE,
-        /** A client's write. No record says where it was, so only a full resync repeats it. */
+        /** A client's write. Its offset is not recorded, so only a full resync repeats it. */
         WRITE
     }
 
@@ -88,7 +88,7 @@ public final class DiskErrors {
                 "disk " + disk + " of volume " + volume.name() + " has failed requests: " + stored.cause));
     }
 
-    /** The replica has taken every write of a resync. */
+    /** Call when the replica has completed every write of a resync. */
     public synchronized void onResynced(Path disk) {
         of(disk).ifPresent(stored -> clear(stored, Set.of(Failure.WRITE, Failure.REPLICA_WRITE)));
         testAt = System.nanoTime();

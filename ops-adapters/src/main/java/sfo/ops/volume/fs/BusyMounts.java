@@ -25,7 +25,7 @@ import sfo.protocol.model.Volume;
 public final class BusyMounts {
     private static final Logger LOG = LoggerFactory.getLogger(BusyMounts.class);
     private static final Duration LIMIT = Duration.ofSeconds(10);
-    /** Between SIGTERM and SIGKILL. Clients are waiting meanwhile. */
+    /** The wait between SIGTERM and SIGKILL. It is short because clients are waiting. */
     private static final Duration GRACE = Duration.ofSeconds(1);
 
     private static final Duration POLL = Duration.ofMillis(20);
@@ -73,8 +73,8 @@ public final class BusyMounts {
     }
 
     /**
-     * Ends or detaches whatever holds the file system that is mounted there, and reports each name once as the call's
-     * progress. What resists is left for the unmount to report.
+     * Kills the processes and detaches the mounts and devices that keep the file system busy. Reports each name once as
+     * progress. The unmount reports any that remain.
      */
     static void evict(Exec exec, Path point, Call call) throws HostException {
         Call patience = call.atMost(LIMIT);

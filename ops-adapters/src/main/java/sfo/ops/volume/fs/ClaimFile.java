@@ -26,19 +26,19 @@ import sfo.protocol.model.Claim;
 /**
  * The claim on a mounted file system, stored as JSON in {@code .sfo/claim}. The file is written in place, because a
  * full volume must be able to fail over too. If even that needs free space (btrfs) and there is none, the claim is
- * stored in a second name of the file.
+ * stored in the name of a hard link to the file.
  */
 public final class ClaimFile {
     private static final String FOLDER = ".sfo";
     private static final String FILE = "claim";
-    /** The prefix of the second name, which is followed by the claim as JSON. */
+    /** The prefix of the hard link's name, which is followed by the claim as JSON. */
     private static final String SECOND_NAME = FILE + "=";
 
     /** The file is padded with spaces to one sector, which a disk writes atomically. */
     private static final int SECTOR = 512;
 
     /**
-     * A damaged file must not pass for the lowest generation.
+     * The file's content. A damaged file must not be read as the lowest generation.
      *
      * @param handle identifies the file that the claim was written to. In any other file, the claim is a restored copy
      */

@@ -43,7 +43,7 @@ public final class ExistingPool {
             return List.of(); // An interrupted creation has prepared the pool and imported it for serving.
         }
         release(label, call);
-        // Keeping the name, where possible, leaves a pool that is refused below as it was.
+        // Keep the pool's name if possible, so that the pool is unchanged if the checks below reject it.
         boolean taken =
                 zfs.imported(pool -> pool.name().equals(label.name()), call).isPresent();
         String name = taken ? volume.pool(group) : label.name();

@@ -51,12 +51,12 @@ public record FileId(long inode, String handle) {
             return descriptor < 0 ? Optional.empty() : Optional.of(new Open(descriptor));
         }
 
-        /** Leads to the file even if it is deleted, and in other processes too. */
+        /** A path that other processes can use too, and that works even if the file is deleted. */
         public Path path() throws IOException {
             return Path.of("/proc/self").toRealPath().resolve("fd/" + descriptor);
         }
 
-        /** Gives the file another name. False if that fails, as it does once the file has lost its last one. */
+        /** Creates a hard link to the file. Returns false on failure, for example if the file has no links left. */
         public boolean link(Path name) throws IOException {
             return C.linkat(AT_FDCWD, path().toString(), AT_FDCWD, name.toString(), AT_SYMLINK_FOLLOW) == 0;
         }

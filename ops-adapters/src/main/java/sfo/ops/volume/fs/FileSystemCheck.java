@@ -61,7 +61,10 @@ public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
         return inUse ? Facts.of("mounted", "yes") : Facts.NOTHING;
     }
 
-    /** A file system is mounted only after its check, and must not be repaired while it is. */
+    /**
+     * A mounted file system counts as checked: the check precedes the mount, and must never repair a mounted file
+     * system.
+     */
     @Override
     public boolean holds(CheckedFileSystem resource, Facts facts) {
         return !facts.isNothing();

@@ -20,7 +20,7 @@ public final class FileSystemExtent {
 
     private FileSystemExtent() {}
 
-    /** In bytes; empty unless the device holds ext4, XFS or btrfs. */
+    /** The file system's size in bytes; empty unless the device holds ext4, XFS or btrfs. */
     public static OptionalLong of(Path device) throws HostException {
         ByteBuffer head = ByteBuffer.allocate(BTRFS + 4096);
         try (InputStream in = Files.newInputStream(device)) {

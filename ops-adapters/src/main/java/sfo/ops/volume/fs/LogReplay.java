@@ -53,8 +53,8 @@ record LogReplay(Exec exec, Volume volume, String disk, Path point) {
 
     private boolean mayBeDirty(Call call) throws HostException {
         return switch (volume.fileSystem()) {
-            // dumpe2fs prints the features before it fails on a damaged journal. It prints none of a damaged
-            // superblock.
+            // dumpe2fs prints the features before it fails on a damaged journal. It prints no features if the
+            // superblock is damaged.
             case EXT4 ->
                 exec.run(call, "dumpe2fs", "-h", disk)
                         .out()

@@ -102,7 +102,7 @@ final class MountTree {
         }
     }
 
-    /** The agent's own namespace first; each in the order of mounting. */
+    /** All mounts, starting with the agent's namespace. Each namespace is listed in mount order. */
     Stream<Entry> all() {
         return entries.values().stream();
     }
@@ -119,7 +119,10 @@ final class MountTree {
                         && covered(mount, parent).equals(covered(original, origin)));
     }
 
-    /** A chain of masters can pass through a namespace that has no process, so any slave counts. */
+    /**
+     * Whether mount events propagate from {@code origin}. Any slave mount counts, because its chain of masters may pass
+     * through a namespace that has no process to inspect.
+     */
     private static boolean follows(Entry mount, Entry origin) {
         return mount.device.equals(origin.device)
                 && origin.tags.stream()

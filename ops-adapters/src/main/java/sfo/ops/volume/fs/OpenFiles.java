@@ -89,7 +89,7 @@ final class OpenFiles {
         return id.find() && ids.contains(Integer.parseInt(id.group(1)));
     }
 
-    /** A file of /proc or /sys; empty if its subject is gone. */
+    /** Reads a file in /proc or /sys; empty if its process or device no longer exists. */
     static String read(Path file) {
         try {
             return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);

@@ -46,7 +46,7 @@ public final class Zfs {
 
     private static final Duration ANSWERS = Duration.ofSeconds(5);
     private static final Pattern NUMBER = Pattern.compile("\\d{1,20}");
-    /** At most this much of a device is not part of its pool. */
+    /** The maximum number of bytes on a device that its pool cannot use. */
     private static final long LABELS = 5L << 20;
 
     private static final Pattern DEVICE_SIZE = Pattern.compile("asize: (\\d{1,18})");
@@ -182,7 +182,7 @@ public final class Zfs {
         return pools(call).stream().filter(which).findFirst();
     }
 
-    /** @throws HostException if a pool of that name is imported here that has another guid */
+    /** @throws HostException if a pool with that name but a different GUID is imported here */
     public void refuseTaken(String name, String guid, Call call) throws HostException {
         Optional<Pool> other =
                 imported(pool -> pool.name().equals(name) && !pool.guid().equals(guid), call);

@@ -52,7 +52,7 @@ public final class ChangeDetector {
         return unverified.isSet() ? Trust.UNVERIFIED : Trust.UNCHANGED;
     }
 
-    /** Never raises the trust. */
+    /** Lowers the trust to this level, unless it is already lower. */
     public void lowerTo(Trust trust) throws HostException {
         if (trust == Trust.CHANGED) {
             changed.set();
@@ -61,7 +61,7 @@ public final class ChangeDetector {
         }
     }
 
-    /** Call once it is stored that the whole backing will be compared or copied. */
+    /** Call only after recording that the whole backing will be compared or copied. */
     public void reset() throws HostException {
         changed.clear();
         unverified.clear();
@@ -95,7 +95,7 @@ public final class ChangeDetector {
         store(read(BOOT_ID));
     }
 
-    /** Watches for other writers than this process, and seals the backing when it exits. */
+    /** Watches for writes by any process except {@code writer}, and seals the backing when {@code writer} exits. */
     public void watch(Path backing, long writer, Call call) throws HostException {
         watcher.start(backing, List.of(Long.toString(writer), changed.file().toString(), stampFile.toString()), call);
     }
@@ -104,7 +104,7 @@ public final class ChangeDetector {
         return watcher.pid().isPresent();
     }
 
-    /** Why the watcher does not see other writers; empty if it does. */
+    /** Why the watcher cannot detect other writers; empty if it works. */
     public String watcherProblem() {
         return watcher.log();
     }

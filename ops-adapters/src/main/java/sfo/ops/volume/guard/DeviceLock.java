@@ -47,7 +47,7 @@ public final class DeviceLock {
         }
     }
 
-    /** Releases any other device. Throws if this one is in use. */
+    /** Locks the device, and releases any previously locked one. Throws if the device is in use. */
     public void acquire(Path device, Call call) throws HostException {
         if (!holds(device)) {
             release(call);

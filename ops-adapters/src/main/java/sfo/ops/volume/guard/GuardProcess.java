@@ -41,7 +41,7 @@ record GuardProcess(Exec exec, String mode, Path folder) {
                 .map(Long::valueOf);
     }
 
-    /** Its warnings and errors. */
+    /** The process's warnings and errors. */
     String log() {
         return read(logFile()).strip();
     }
@@ -88,7 +88,7 @@ record GuardProcess(Exec exec, String mode, Path folder) {
         }
     }
 
-    /** A process loses its command line before it has closed its files. */
+    /** An empty command line is not proof of an exit, because a process loses it before closing its files. */
     static boolean hasExited(long pid) {
         String stat = read(Path.of("/proc/" + pid + "/stat"));
         return stat.isEmpty() || stat.contains(") Z ");

@@ -73,7 +73,7 @@ final class Reservations {
         return Tools.lacks(Map.of(TOOL, "sg3-utils"), false);
     }
 
-    /** Why that disk cannot keep others from writing to it; empty if it can. */
+    /** Why the disk cannot block writes from other hosts; empty if it can. */
     Optional<String> lacking(Path device, Call call) throws HostException {
         String name = String.valueOf(device.getFileName());
         if (name.startsWith("dm-")) {

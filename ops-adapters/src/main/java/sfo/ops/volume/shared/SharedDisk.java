@@ -86,7 +86,10 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                 exec, reservations.blocks(), DiskIdFile.of(data, group, volume.name()), group, volume);
     }
 
-    /** A volume that is being created has no file system yet. One that a standby or an earlier boot knew must have one. */
+    /**
+     * Whether the volume must have a file system by now, as it must if a standby or an earlier boot has seen it. A
+     * volume that is being created has none yet.
+     */
     private static boolean isFormatted(MirrorRecord record) {
         return record.role() == Role.SECONDARY || (record.sync() != Sync.NEW && !record.ofThisBoot());
     }

@@ -110,7 +110,10 @@ final class SharedDiskIdentity {
                 + file.read().map(id -> "@" + id.uuid() + "@" + id.wwid()).orElse("");
     }
 
-    /** Records the UUID that the active appliance announced. That appliance has the volume mounted, so it is right. */
+    /**
+     * Records the UUID that the active appliance announced. That appliance has the volume mounted, so its UUID is
+     * authoritative.
+     */
     void learn(String link) throws HostException {
         Matcher announced = LINK.matcher(link);
         if (announced.matches() && !file.read().map(Id::uuid).equals(Optional.of(announced.group(1)))) {

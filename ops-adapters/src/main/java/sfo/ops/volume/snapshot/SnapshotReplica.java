@@ -60,7 +60,7 @@ final class SnapshotReplica {
         return record.role() == Role.PRIMARY && record.ofThisBoot();
     }
 
-    /** Nothing was ever written here. */
+    /** Whether the volume has never been written on this appliance. */
     static boolean isNew(MirrorRecord record) {
         return record.role() == Role.IDLE && record.sync() == Sync.NEW;
     }

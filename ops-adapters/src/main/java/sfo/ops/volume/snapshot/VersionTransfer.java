@@ -23,7 +23,10 @@ import sfo.ops.exec.Streaming;
  * sends the missing ones, each with its name. An empty name ends each of these three lists.
  */
 final class VersionTransfer {
-    /** Among the replica's snapshot names, where an older primary ignores it. From the primary, it opens the exchange. */
+    /**
+     * The replica adds this marker to its snapshot names, where an older primary ignores it. The primary sends it to
+     * start the exchange.
+     */
     static final String SUPPORTED = "+versions";
 
     private static final Logger LOG = LoggerFactory.getLogger(VersionTransfer.class);
@@ -36,7 +39,7 @@ final class VersionTransfer {
         this.volume = volume;
     }
 
-    /** The primary's end. Returns the last version that it sent. */
+    /** Runs the primary's side of the exchange. Returns the last version that it sent. */
     Optional<String> send(
             SnapshotLink to, String common, Optional<String> next, LongSupplier limit, Supplier<Call> call)
             throws IOException, HostException {
@@ -73,7 +76,7 @@ final class VersionTransfer {
         return previous;
     }
 
-    /** The replication snapshot after the versions has arrived too. */
+    /** Call when the replication snapshot that follows the versions has also arrived. */
     void completed() {
         underWay = List.of();
     }
@@ -94,7 +97,7 @@ final class VersionTransfer {
         return true;
     }
 
-    /** The replica's end. */
+    /** Runs the replica's side of the exchange. */
     static void receive(SnapshotLink from, Versions versions, Supplier<Call> call) throws IOException, HostException {
         Set<String> wanted = hear(from);
         List<String> here = versions.names(call.get());
@@ -126,7 +129,7 @@ final class VersionTransfer {
         }
     }
 
-    /** One that is in use stays until the next exchange. */
+    /** A version that is in use is kept until the next exchange. */
     private static void removeExpired(Versions versions, String version, Call call) {
         try {
             versions.remove(version, call);

@@ -37,7 +37,7 @@ interface Versions {
     /** On a replica: the version exists afterwards only if all of it arrived. */
     void receive(String version, SnapshotStore.Source stream, Call call) throws IOException, HostException;
 
-    /** On a replica. */
+    /** On a replica: deletes the version. */
     void remove(String version, Call call) throws HostException;
 
     /** On a replica: removes what an interrupted transfer left, so that the next one can start. */

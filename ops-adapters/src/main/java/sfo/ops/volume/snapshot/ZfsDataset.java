@@ -31,7 +31,10 @@ final class ZfsDataset extends SnapshotStore {
     /** The property that names the owning volume as {@code GROUP/VOLUME}. */
     private static final String OWNER = "sfo:volume";
 
-    /** The property that marks the writable copy, even after a crash. Anyone might change {@code readonly}. */
+    /**
+     * The property that marks the writable copy, even after a crash. {@code readonly} is unsuitable, because an
+     * administrator may change it.
+     */
     private static final String WRITTEN = "sfo:written";
 
     static final String SNAPSHOT = "sfo-";

@@ -170,8 +170,9 @@ public record MirrorRecord(
     }
 
     /**
-     * A new disk is prepared before the definition names it, and a primary may ask for its replica in between. A blank disk
-     * without a serial number differs from the former one only in its path.
+     * Rejects a request that still names the replaced disk. A primary may send one after the new disk is prepared but
+     * before the definition names it. Compares paths, because a blank disk without a serial number has no other
+     * identity.
      */
     public void refuseFormerDisk(String self, Volume asked) throws HostException {
         if (sync == Sync.NEW && !volume.device(self).equals(asked.device(self))) {

@@ -82,7 +82,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     Appliance a;
     Appliance b;
     private int port;
-    /** A machine of the testbed takes seconds for the commands of one round. */
+    /** The replication interval. It is longer on the testbed, where one round takes seconds. */
     private Duration every = Duration.ofMillis(Boolean.getBoolean("sfo.testbed") ? 4000 : 300);
 
     /** An appliance's pool, with the actions and observations of an operator. */
@@ -408,7 +408,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
                 .orElseGet(() -> new BtrfsVolume(exec, on.tank()));
     }
 
-    /** Takes a snapshot as the service in its name would, and writes afterwards as the service's history does. */
+    /** Takes a snapshot as the named service would, then writes to the volume as the service does for its history. */
     private String autoSnap(Appliance on, String service, AutoService.Kind kind, int day) throws Exception {
         Path record = on.tank().resolve(SnapServices.kindFile(service));
         Files.createDirectories(record.getParent());
