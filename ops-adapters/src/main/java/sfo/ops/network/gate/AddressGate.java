@@ -45,7 +45,7 @@ public final class AddressGate implements AutoCloseable {
     private volatile @Nullable Set<InetAddress> wanted;
     private volatile boolean closed;
 
-    /** What this agent loaded last, and how nft listed it then. */
+    /** The rules that this agent last loaded, and nft's listing of them at that time. */
     private @Nullable Loaded loaded;
 
     private String lastProblem = "";

@@ -12,7 +12,10 @@ import sfo.ops.api.HostException;
 import sfo.ops.network.Namespace;
 import sfo.ops.network.RawSocket;
 
-/** Follows the kernel's nftables events, and calls a listener when one table may have changed. Starts no process. */
+/**
+ * Follows the kernel's nftables events, and calls a listener when the watched table may have changed. Starts no
+ * process.
+ */
 final class RulesetWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RulesetWatch.class);
     private static final Duration WAIT = Duration.ofSeconds(10);
@@ -29,7 +32,7 @@ final class RulesetWatch implements AutoCloseable {
         this.listener = listener;
     }
 
-    /** Does nothing if it has started already. */
+    /** Starts watching, unless already started. */
     void start() {
         if (!started.getAndSet(true)) {
             Thread thread = new Thread(this::run, "ruleset-watch");

@@ -112,7 +112,7 @@ class AddressGateTest extends Sandbox {
         ip(lan.a, "addr add " + TestNetwork.V4 + "/24 dev eth0", "addr add " + TestNetwork.V6 + "/64 dev eth0 nodad");
     }
 
-    /** By ARP, neighbour discovery or ICMP echo. */
+    /** The addresses that answer ARP, neighbour discovery or ICMP echo. */
     private List<InetAddress> answering() throws HostException {
         return lan.network("b").probe().probe(List.of(V4, V6), Optional.of("eth0"), call()).stream()
                 .filter(LifeProbe.Finding::answered)
