@@ -15,7 +15,8 @@ public final class HealthViews {
     private HealthViews() {}
 
     /**
-     * The faults of the claim's owner. Faults of the kind OTHER have their own reason codes on the owner itself.
+     * The findings for the faults of the claim's owner. The owner itself reports OTHER faults under separate reason
+     * codes.
      *
      * @param here whether this appliance is the owner
      */
@@ -51,7 +52,9 @@ public final class HealthViews {
         };
     }
 
-    /** Faults of the kind OTHER come from a member that takes itself for the owner, as both do during a handover. */
+    /**
+     * Omits OTHER faults, which only an owner reports. During a handover, both members consider themselves the owner.
+     */
     public static List<Reason> ofStandby(String standby, Health health) {
         return health.faults().stream()
                 .filter(fault -> fault.kind() != Fault.Kind.OTHER)
@@ -65,7 +68,7 @@ public final class HealthViews {
                 .toList();
     }
 
-    /** Why an operator's resync must not start from the owner's disk. It would give up the better copy. */
+    /** Reasons to refuse a manual resync from the owner's disk, because it would overwrite the healthier copy. */
     public static List<Reason> againstResync(String volume, Health owner) {
         return owner.faults().stream()
                 .filter(fault -> fault.name().equals(volume) && fault.isOfStorage() && Ladder.staysBehind(fault))
@@ -73,7 +76,7 @@ public final class HealthViews {
                 .toList();
     }
 
-    /** @param states by member */
+    /** @param states the mirror states, by member name */
     public static List<Reason> splitBrainCopies(Map<String, List<MirrorState>> states) {
         List<Reason> found = new ArrayList<>();
         new TreeMap<>(states)

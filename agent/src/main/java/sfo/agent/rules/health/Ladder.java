@@ -23,7 +23,7 @@ public final class Ladder {
     /** How often the host is compared with the served plan. */
     public static final Duration INSPECTION = Duration.ofSeconds(60);
 
-    /** The interval while that finds a problem. */
+    /** The inspection interval while inspections keep finding a problem. */
     public static final Duration REINSPECTION = Duration.ofSeconds(5);
 
     private Ladder() {}
@@ -58,7 +58,10 @@ public final class Ladder {
         return fault.kind() == Fault.Kind.LINK ? LINK_GRACE : Duration.ZERO;
     }
 
-    /** Nothing above failed storage can be restarted, and an inspection of it may hang. */
+    /**
+     * Whether the fault rules out inspections: resources on failed storage cannot be restarted, and inspecting them may
+     * hang.
+     */
     public static boolean barsInspection(Fault fault) {
         return (fault.isOfStorage() && fault.isOutage()) || fault.hangs() || fault.kind() == Fault.Kind.DAMAGE;
     }
@@ -81,8 +84,8 @@ public final class Ladder {
     }
 
     /**
-     * Whether the standby's own probes can show that it lacks this fault. Any other fault may follow the group, so it
-     * never sends the group back to where it has just come from.
+     * Whether the fault is local to one appliance, so that the standby's probes can rule it out there. Any other fault
+     * may recur wherever the group runs, so it never moves the group back to the appliance that it just left.
      */
     public static boolean staysBehind(Fault fault) {
         return Set.of(Fault.Kind.DISK, Fault.Kind.DETACHED, Fault.Kind.MEDIA, Fault.Kind.LINK)

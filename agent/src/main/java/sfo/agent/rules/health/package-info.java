@@ -1,4 +1,4 @@
-/** Decides what follows from a fault that a health probe has found. */
+/** Decides how to respond to a fault that a health probe has found. */
 @NullMarked
 package sfo.agent.rules.health;
 

@@ -79,7 +79,8 @@ public final class HealthMachine {
         if (context.exists() && !context.isWitness() && !changing && !isRepairing()) {
             context.emit(check());
         } else if (memory.faults().isEmpty() && isStalled()) {
-            // The agent was restarted during an operation. The host can free only the hung volumes that it knows.
+            // The agent restarted during an operation. Tell the host about the volumes, so that it can release any that
+            // hang.
             context.emit(new MemberEffect.CheckHealth(context.definition(), Optional.empty()));
         }
     }
@@ -116,7 +117,7 @@ public final class HealthMachine {
         HealthMemory before = current();
         Map<String, Long> seenAt = new HashMap<>();
         for (Fault fault : checked.faults()) {
-            // A link that the standby has lost too must be back there for the whole grace period.
+            // If the standby's link is down too, restart the grace period. Its link must be up for the whole period.
             boolean shared =
                     fault.kind() == Fault.Kind.LINK && destination().stream().anyMatch(this::isSick);
             long now = context.now().nanos();
@@ -136,7 +137,10 @@ public final class HealthMachine {
         return current().faults().isPresent();
     }
 
-    /** An owner that serves nothing writes no probe, so the state of its volumes shows whether their disks work. */
+    /**
+     * The current faults. An owner that is not serving runs no write probe, so its disk faults come from the mirror
+     * states.
+     */
     public List<Fault> faults() {
         List<Fault> found = current().faults().orElse(List.of());
         if (!context.exists() || context.standing() != Standing.UNCONFIRMED) {
@@ -166,7 +170,10 @@ public final class HealthMachine {
         return replicas.states().stream().anyMatch(state -> state.has(MirrorState.Hold.WAITING));
     }
 
-    /** Such a repair would only time out, and use up the attempts that are needed once a voter returns. */
+    /**
+     * Whether the repair must wait for the replica vote. Trying now would time out, and use up the attempts that are
+     * needed once a voter returns.
+     */
     private boolean repairNeedsVote(Fault fault) {
         if (fault.kind() == Fault.Kind.DAEMON) {
             // The first attempt kills a hung daemon, and asks for the vote.
@@ -207,7 +214,7 @@ public final class HealthMachine {
             return List.of();
         }
         Inspection last = inspection();
-        // A result that overtakes a repair may describe the state before it.
+        // A result that arrives during a repair may describe the state before the repair.
         List<Step> due =
                 mayInspect() && !last.reapplying() ? RepairRules.toMend(result.missing(), last.missing()) : List.of();
         // During a repair, the status keeps the reason why the previous one failed.
@@ -258,7 +265,7 @@ public final class HealthMachine {
                 true);
     }
 
-    /** The faults stay reported until the next probe, but nothing more is done about them before it. */
+    /** The repaired faults are still reported until the next probe, but trigger no further action. */
     public void onRepaired(Input.Repaired repaired) {
         if (term().equals(Optional.of(repaired.saga())) && isRepairing()) {
             if (!repaired.error().isEmpty()) {
@@ -272,7 +279,7 @@ public final class HealthMachine {
 
     // The standby
 
-    /** The volumes that a handover must do without. */
+    /** The failed volumes, which a handover cannot rely on. */
     public Set<String> failedVolumes() {
         return faults().stream()
                 .filter(fault -> fault.isOfStorage() && !mustDrain(fault))
@@ -280,7 +287,10 @@ public final class HealthMachine {
                 .collect(Collectors.toSet());
     }
 
-    /** Only an ordinary move delivers the last writes of an asynchronous mirror, and such a disk may still manage that. */
+    /**
+     * Whether the fault needs an ordinary move. Only a move delivers the last writes of an asynchronous mirror, and a
+     * disk with media errors may still be able to send them.
+     */
     private boolean mustDrain(Fault fault) {
         return fault.kind() == Fault.Kind.MEDIA
                 && context.definition()
@@ -289,14 +299,14 @@ public final class HealthMachine {
                         .isPresent();
     }
 
-    /** Whether a resume would fail, and make the only complete copy count as outdated on the way. */
+    /** Whether to avoid resuming here. The attempt would fail, and would mark the only complete copy as outdated. */
     public boolean mustNotResume() {
         return faults().stream()
                         .anyMatch(fault -> fault.isOfStorage() && Ladder.staysBehind(fault) && !mustDrain(fault))
                 && healthier().isPresent();
     }
 
-    /** False until the states of the volumes have been read, after a start. */
+    /** Whether the volume states have been read since the agent started. */
     public boolean knowsVolumes() {
         return replicas.replicated().count()
                 >= context.definition().mirroredVolumes().size();

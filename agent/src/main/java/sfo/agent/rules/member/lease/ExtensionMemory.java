@@ -4,7 +4,7 @@ import java.util.List;
 import sfo.protocol.model.LeaseExtension;
 
 /**
- * @param written whether the kernel has this agent's extended lease
+ * @param written whether this agent has written its extended lease to the kernel
  * @param beforeFence the extensions that an appliance had when its fencing began
  * @param fenced the extensions that ended because their appliance was powered off
  */

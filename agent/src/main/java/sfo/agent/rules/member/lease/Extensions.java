@@ -62,7 +62,10 @@ public final class Extensions {
         return new Stored(extension, context.me().boot(), context.now().nanos());
     }
 
-    /** Every change is optional, except that a voter which is catching up may have consented already. */
+    /**
+     * Stores the extensions if they have changed. Skipped while the journal is unwritable, except on a voter that is
+     * catching up, which may have consented already.
+     */
     private void store(Stream<Stored> running) {
         List<Stored> next = running.toList();
         if (!next.equals(context.journal().extensions())
@@ -103,7 +106,7 @@ public final class Extensions {
         return extension.appliance().equals(context.self());
     }
 
-    /** Whether an earlier agent of this appliance asked for it. */
+    /** Whether a previous run of this appliance's agent requested the extension. */
     private boolean isInherited(Stored stored) {
         return isOwn(stored.extension())
                 && !stored.extension().id().startsWith(context.me().incarnation());
@@ -129,7 +132,7 @@ public final class Extensions {
     }
 
     /**
-     * The end of this agent's extension, once it may be used.
+     * When this agent's extension expires; empty until it is granted.
      *
      * @param unbound whether no voter relies on the lease
      */

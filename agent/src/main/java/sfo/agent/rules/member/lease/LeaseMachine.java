@@ -22,8 +22,9 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Timings;
 
 /**
- * Both sides of the lease. An appliance stores that it is bound before it announces so, and no other appliance relies
- * on the lease before it has received that announcement (I1).
+ * Implements the lease for both the active appliance and the voters. An appliance is bound if only a majority can renew
+ * its lease. It stores that state before announcing it, and no other appliance relies on the lease until it has
+ * received the announcement (I1).
  */
 public final class LeaseMachine {
     /** Several voters confirm each heartbeat. A renewal must extend the lease by at least this much. */
@@ -142,8 +143,9 @@ public final class LeaseMachine {
     }
 
     /**
-     * The operator vouches that no other appliance takes the group over. This appliance then renews the lease alone, until a
-     * majority confirms it again. Nothing changes while the last heartbeats of such a majority are still remembered.
+     * Records the operator's assurance that no other appliance will take the group over. This appliance then renews the
+     * lease alone until a majority confirms it again. Has no effect while a majority's last confirmations are still in
+     * memory.
      */
     public void override(String reason) {
         if (isBound() && confirmedAt().isEmpty()) {
@@ -152,7 +154,7 @@ public final class LeaseMachine {
         }
     }
 
-    /** Whether the lease needs a majority, and none has confirmed a heartbeat that was sent since then. */
+    /** Whether the lease needs a majority, and no majority has confirmed a heartbeat sent since {@code nanos}. */
     public boolean lacksMajoritySince(long nanos) {
         return isBound() && confirmedAt().stream().noneMatch(at -> at - nanos >= 0);
     }
@@ -171,20 +173,29 @@ public final class LeaseMachine {
                 liveness.heartbeats());
     }
 
-    /** The receiver of a permit is bound from the start, because the giver may take an expired permit back. */
+    /**
+     * An appliance that receives a handover permit is bound from the start, because the issuer may revoke an expired
+     * permit.
+     */
     public void onPermit(long until) {
         bind();
         permitUntil(until);
     }
 
-    /** An appliance that has announced being bound does not renew alone again. */
+    /**
+     * Extends only an unexpired permit. After it expires, the appliance announces that it is bound and must not renew
+     * alone.
+     */
     public void onPermitExtended(long until) {
         if (!context.isPast(memory.permitUntil())) {
             permitUntil(until);
         }
     }
 
-    /** Whether the owner of the claim sends a second heartbeat between two ticks, and the voters answer each at once. */
+    /**
+     * Whether the lease is short. The owner then sends an extra heartbeat between ticks, and the voters answer each at
+     * once.
+     */
     public boolean isShort() {
         return context.journal()
                 .definition()
@@ -202,7 +213,7 @@ public final class LeaseMachine {
         return hasLease() && LeaseRules.isBound(context.journal());
     }
 
-    /** What the active appliance's heartbeats say. */
+    /** Whether the active appliance's heartbeats report that it is bound by the lease. */
     public boolean announcesBound() {
         return LeaseRules.isBound(context.journal()) && context.isPast(memory.permitUntil());
     }
@@ -217,7 +228,7 @@ public final class LeaseMachine {
 
     // The voters
 
-    /** Restarts the wait for this appliance's lease, which a heartbeat from here may renew. */
+    /** Restarts the wait for the given appliance's lease to expire, because our next heartbeat may renew that lease. */
     public void onActiveHeard(String appliance) {
         changeHeard(heard -> heard.put(appliance, context.now().nanos()));
     }
@@ -237,17 +248,17 @@ public final class LeaseMachine {
         memory = new LeaseMemory(Map.copyOf(heard), memory.passUntil(), memory.permitUntil());
     }
 
-    /** The whole wait for a lease; zero without one. */
+    /** The full time to wait for a lease to expire; zero if the group has no lease. */
     public Duration expiryWait() {
         return longest().map(LeaseRules::waits).orElse(Duration.ZERO);
     }
 
-    /** How long after a heartbeat of the active appliance a voter grants no vote. */
+    /** How long a voter withholds its vote after a heartbeat from the active appliance. */
     public Duration voteDelay() {
         return longest().map(LeaseRules::waits).orElse(Timings.SILENT);
     }
 
-    /** Whether an appliance other than the candidate was heard as active too recently for a vote. */
+    /** Whether the vote must wait, because an appliance other than the candidate recently reported being active. */
     public boolean delaysVote(String candidate) {
         return memory.activeHeardAt().entrySet().stream()
                 .filter(heard -> !heard.getKey().equals(candidate))
@@ -268,7 +279,10 @@ public final class LeaseMachine {
         return LeaseRules.left(longest(), heardAt, context.now().nanos());
     }
 
-    /** Heartbeats from here renew no lease while this appliance has resources, or another one's lease may still run. */
+    /**
+     * Whether our heartbeats may renew the owner's lease. They must not while this voter still has the group's
+     * resources, or while another appliance's lease may still be valid.
+     */
     public boolean mayConfirm() {
         String active = context.claim().appliance();
         return context.ownsClaim()
@@ -286,8 +300,9 @@ public final class LeaseMachine {
     }
 
     /**
-     * Whether the owner of the claim has passed no traffic for this long, as far as this appliance can tell. The voters
-     * confirm that when they grant a claim. A DRBD primary that holds no writes must be down instead.
+     * Whether the owner's lease expired at least {@code longer} ago, as far as this appliance can tell. The voters
+     * confirm that when they grant a claim. Expiry is not enough for a DRBD primary without a write hold, which must be
+     * down.
      */
     public boolean hasExpired(Duration longer) {
         String owner = context.claim().appliance();

@@ -4,9 +4,11 @@ package sfo.agent.rules.member.lease;
 public enum LeaseState {
     /** The group has no lease, or this appliance neither serves nor starts it. */
     NONE,
-    /** No majority has confirmed it since its own new claim, or since an override. It renews the lease alone. */
+    /**
+     * The appliance renews the lease alone, because no majority has confirmed it since its new claim or an override.
+     */
     UNBOUND,
-    /** It has received the group in a handover, and renews the lease alone while the permit is valid. */
+    /** The appliance has received the group in a handover, and renews the lease alone while the permit is valid. */
     PERMITTED,
     /** Only a majority of the voters renews the lease. */
     BOUND,
