@@ -34,16 +34,16 @@ public final class ApplyPlan {
 
     public sealed interface Step {}
 
-    /** @param rehearsable whether it can be tried with {@code --dry-run} before any other step */
+    /** @param rehearsable whether the command can be tried with {@code --dry-run} before the earlier steps have run */
     public record Command(List<String> arguments, boolean rehearsable) implements Step {}
 
-    /** All shares change together. */
+    /** One step that applies all changes to the shares. */
     public record Shares(UnaryOperator<GroupDefinition> change) implements Step {}
 
     /**
-     * What the plan needs to know of this appliance.
+     * The local facts that planning needs.
      *
-     * @param appliances all that it knows, including witnesses
+     * @param appliances all known appliances, including witnesses
      * @param shareFault why a server would reject the share
      */
     public record Site(
@@ -70,7 +70,7 @@ public final class ApplyPlan {
         this.draft = draft;
     }
 
-    /** Notes all problems in {@code file}. The plan is void if there are any. */
+    /** Builds the plan and records all problems in {@code file}. The plan must not be run if there are any. */
     public static ApplyPlan of(Section file, Site site, boolean prune) {
         GroupDefinition wanted = GroupPlanner.read(file, site);
         Optional<GroupDefinition> existing = site.groups().stream()
@@ -121,7 +121,7 @@ public final class ApplyPlan {
         return prune;
     }
 
-    /** Plans each object of a list that has a valid name of its own, and returns those names. */
+    /** Plans each object in the list whose name is valid and unique, and returns those names. */
     Set<String> each(Section file, String key, Function<String, String> validName, BiConsumer<Section, String> plan) {
         Set<String> names = new HashSet<>();
         for (Section object : file.objects(key)) {
@@ -136,13 +136,13 @@ public final class ApplyPlan {
         return names;
     }
 
-    /** Call after reading the object's keys. Runs the planning unless one of them has had a problem. */
+    /** Runs {@code plan} unless the object has an invalid or unknown key. Call after reading the object's keys. */
     boolean ifValid(Section object, Runnable plan) {
         object.unknownKeys();
         return !object.isFaulty() && object.check(plan);
     }
 
-    /** The volume that an object names, or else the only one. Empty after a problem. */
+    /** The volume that the object names, or by default the group's only volume. Empty if a problem was reported. */
     Optional<String> volume(Section object) {
         List<String> names = draft.volumes().stream().map(Volume::name).toList();
         if (names.size() == 1 && faulty.isEmpty() && !object.has("volume")) {

@@ -5,7 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/** Builds the arguments of a command. A value stays a value even if it begins with a dash. */
+/** Builds the arguments of a command, so that a value that begins with a dash is not parsed as an option. */
 final class Arguments {
     private final List<String> words = new ArrayList<>();
 

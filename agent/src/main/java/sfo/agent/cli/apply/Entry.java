@@ -37,7 +37,7 @@ final class Entry {
                 : (bytes >> (10 * unit)) + List.of("", "K", "M", "G", "T").get(unit);
     }
 
-    /** The values that differ in {@code after}, for people; empty if none does. */
+    /** Describes the values that differ in {@code after}; empty if there are none. */
     String changesTo(Entry after) {
         return Stream.concat(values.keySet().stream(), after.values.keySet().stream())
                 .distinct()

@@ -124,7 +124,7 @@ record GroupPlanner(ApplyPlan plan, Section file) {
                 .with(prefix + "nic", GroupExport.nics(slot));
     }
 
-    /** These changes move data or the group, so they are left to their own commands. */
+    /** Membership changes move data or the group, so {@code apply} leaves them to the dedicated commands. */
     private boolean hasSameMembers(GroupDefinition wanted) {
         GroupDefinition group = plan.draft;
         if (!Set.copyOf(wanted.members()).equals(Set.copyOf(group.members()))) {

@@ -12,7 +12,7 @@ import sfo.config.load.Section;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Names;
 
-/** Plans a group's auto-services. One that has changed is created again, which keeps its snapshots and copies. */
+/** Plans a group's auto-services. A changed service is recreated, which keeps its snapshots and copies. */
 record ServicePlanner(ApplyPlan plan) {
     void plan(Section file) {
         List<AutoService> before = plan.draft.services();

@@ -14,9 +14,9 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Names;
 
-/** Plans the changes of a group's single settings, and of its systemd units. */
+/** Plans changes to a group's individual settings and systemd units. */
 record SettingsPlanner(ApplyPlan plan, Section file) {
-    /** Automatic failover goes off before the changes that it rules out. */
+    /** Disables automatic failover first, because some changes are refused while it is enabled. */
     void planFirst() {
         if (!wantsAutoFailover()) {
             set(GroupSetting.AUTO_FAILOVER);

@@ -17,7 +17,7 @@ import sfo.protocol.model.Names;
 
 /** Plans a group's iSCSI targets. An entry describes its target's access rules in full. */
 record TargetPlanner(ApplyPlan plan) {
-    /** The draft's stand-in for the serial numbers that the agent chooses. */
+    /** A placeholder for planning. The agent chooses the real serial number. */
     private static String serial() {
         return "00000000";
     }
@@ -133,7 +133,7 @@ record TargetPlanner(ApplyPlan plan) {
         return changed;
     }
 
-    /** A LUN without a number follows the one before it. */
+    /** A LUN without a number gets the number after that of the previous LUN. */
     private void planLuns(String target, List<Disk> disks) {
         Set<Integer> listed = new HashSet<>();
         int previous = 0;

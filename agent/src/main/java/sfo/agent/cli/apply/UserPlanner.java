@@ -31,7 +31,8 @@ record UserPlanner(ApplyPlan plan) {
         plan.ifValid(
                 object,
                 () -> existing.ifPresentOrElse(user -> change(object, user, uid, groups), () -> {
-                    long id = uid.orElse(Integer.MAX_VALUE); // The draft's stand-in for the ID that the agent chooses.
+                    // The ID is a placeholder for planning. The agent chooses the real one.
+                    long id = uid.orElse(Integer.MAX_VALUE);
                     if (plan.faulty.isEmpty()) {
                         plan.draft =
                                 UserRules.with(plan.draft, new GroupUser(name, id, name, Map.of(name, id), List.of()));

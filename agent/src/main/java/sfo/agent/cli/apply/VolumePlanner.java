@@ -107,7 +107,7 @@ record VolumePlanner(ApplyPlan plan) {
         Requests.NewVolume asked = new Requests.NewVolume(
                 plan.name,
                 name,
-                size.orElse(snapshots ? 0 : 1L << 30), // The draft's stand-in for the size of a device.
+                size.orElse(snapshots ? 0 : 1L << 30), // A device's size is a placeholder for planning.
                 Values.constant(Volume.FileSystem.class)
                         .apply(snapshots ? kinds.get(0) : String.valueOf(values.getOrDefault("fs", "ext4"))),
                 snapshots || "async".equals(values.get("mode")) ? Volume.Mode.ASYNCHRONOUS : Volume.Mode.SYNCHRONOUS,
