@@ -78,7 +78,7 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
         Map<String, String> silent = silent(resource, resource.shares(), call);
         while (!silent.isEmpty()) {
             if (silent.size() < left) {
-                // On an overloaded host, one late answer ends a round. The next round continues from there.
+                // On an overloaded host, one late answer ends a round. The next round probes the remaining shares.
                 left = silent.size();
                 giveUpAt = System.nanoTime() + RETRY_WINDOW.toNanos();
                 current = Call.of(call.tag(), limit);
@@ -97,7 +97,7 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
         return shares.stream().filter(share -> silent.containsKey(label(share))).toList();
     }
 
-    /** A check changes nothing. */
+    /** Nothing to revert, because probing changes nothing. */
     @Override
     public void revert(AnsweringShares resource, Facts before, Call call) {}
 

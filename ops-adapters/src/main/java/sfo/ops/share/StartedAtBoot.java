@@ -32,7 +32,7 @@ public final class StartedAtBoot {
             new Service(List.of("nfs-server", "nfs-kernel-server"), List.of("etc/exports", "etc/exports.d/*.exports")),
             new Service(List.of("drbd"), List.of("etc/drbd.conf", "etc/drbd.d/*.res")));
 
-    /** By ZFS cache file, the service that imports its pools at boot. */
+    /** Maps each ZFS cache file to the service that imports its pools at boot. */
     private static final Map<String, Service> CACHES = Map.of(
             "etc/zfs/zpool.cache", new Service(List.of("zfs-import-cache", "zfs-import"), List.of()),
             "var/lib/zfs/zpool.cache", new Service(List.of("zfs-fuse"), List.of()));

@@ -56,7 +56,10 @@ public final class UnwritableShares {
                 || options.getOrDefault(NfsExport.RULES, "").matches(".*(no_root_squash|anonuid=0\\b).*");
     }
 
-    /** Subdirectories may belong to the users. An ACL that grants writing shows as the group's permission. */
+    /**
+     * Only an empty directory counts, because users may own subdirectories. An ACL that grants write access appears in
+     * the group permission bits.
+     */
     private static boolean isEmptyAndRootsAlone(Path directory) throws HostException {
         try {
             Map<String, Object> unix = Files.readAttributes(directory, "unix:uid,mode");

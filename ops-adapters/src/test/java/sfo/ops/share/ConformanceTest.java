@@ -72,7 +72,7 @@ class ConformanceTest extends Sandbox {
         compare("iscsi-test-cu", 150, () -> testCu(true), () -> testCu(false));
     }
 
-    /** Both run at once, because the suites mostly wait. */
+    /** Runs the suite against both servers concurrently, because it spends most of its time waiting. */
     private static void compare(String suite, int least, Callable<Set<String>> onPlain, Callable<Set<String>> onOurs)
             throws Exception {
         FutureTask<Set<String>> plain = new FutureTask<>(onPlain);

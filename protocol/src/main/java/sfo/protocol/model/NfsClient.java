@@ -119,7 +119,7 @@ public record NfsClient(String host, Map<String, String> settings) {
     }
 
     /**
-     * A user or group ID without a sign: both servers read -2 as 4294967294.
+     * Converts a user or group ID to its unsigned form: both servers read -2 as 4294967294.
      *
      * @throws Invalid unless the number is decimal and fits in 32 bits
      */

@@ -80,7 +80,7 @@ public record NfsExport(Share share, List<NfsClient> rules, Optional<String> v3P
         return List.copyOf(rules);
     }
 
-    /** The value of {@link #RULES}; empty if a plain list of addresses says the same. */
+    /** The value of {@link #RULES}; empty if a plain list of addresses is equivalent. */
     public static Optional<String> encode(List<NfsClient> rules) {
         return rules.stream()
                         .allMatch(rule ->
@@ -120,7 +120,7 @@ public record NfsExport(Share share, List<NfsClient> rules, Optional<String> v3P
         return false;
     }
 
-    /** The distinct mount paths, that of NFSv3 first. */
+    /** The distinct mount paths, with the NFSv3 path first. */
     public List<String> paths() {
         String first = v3Path.orElseGet(v4Path::orElseThrow);
         String second = v4Path.orElse(first);

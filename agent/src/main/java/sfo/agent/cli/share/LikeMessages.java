@@ -21,7 +21,7 @@ final class LikeMessages {
                 .add(share);
     }
 
-    /** @param line takes the shares and their message */
+    /** @param line receives the names of the shares and their message */
     void forEach(boolean all, BiConsumer<String, String> line) {
         for (Map<String, List<String>> texts : series.values()) {
             int shown = all || texts.size() <= SHOWN + 1 ? texts.size() : SHOWN;

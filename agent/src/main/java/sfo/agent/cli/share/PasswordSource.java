@@ -33,7 +33,7 @@ final class PasswordSource {
         }
         Path path = session.console.file(file);
         if (!Files.exists(path)) {
-            // The value is not repeated: it may be the password itself.
+            // Do not echo the value, because it may be the password itself.
             throw new Session.Usage(
                     "--password: expected the name of an existing file that contains the password, or -");
         }

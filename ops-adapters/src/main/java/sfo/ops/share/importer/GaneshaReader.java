@@ -37,7 +37,7 @@ final class GaneshaReader {
             "trust_readdir_negative_cache",
             "usecookieverifier");
 
-    /** Values with which a restricting setting admits everything that the group's server does. */
+    /** Values at which a restricting setting is at least as permissive as the group's server. */
     private static final Map<String, String> UNRESTRICTED = Map.of(
             "transports",
             ".*tcp.*",
@@ -283,7 +283,7 @@ final class GaneshaReader {
 
     private void checkServer() {
         for (GaneshaSource source : sources) {
-            // Any file may hold EXPORT_DEFAULTS, which apply wherever they stand.
+            // Any file may hold EXPORT_DEFAULTS, which apply regardless of their position.
             if (!source.unread().isEmpty()) {
                 throw SourceFiles.unreadInclude(source.unread().get(0));
             }

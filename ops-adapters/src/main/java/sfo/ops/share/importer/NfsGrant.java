@@ -29,11 +29,11 @@ record NfsGrant(String client, Map<String, String> options, List<String> lost) {
             NfsClient.ANON_GID,
             NfsClient.VERSIONS);
 
-    /** Settings that a share has without an option. */
+    /** The settings that apply when a share does not set the option. */
     private static final Map<String, String> DEFAULTS =
             Map.of(NfsClient.SQUASH, "Root_Squash", NfsClient.SECURE, "false");
 
-    /** A share cannot hold a prefix length of 0, so these networks are imported as their halves. */
+    /** A share cannot hold a prefix length of 0, so these networks are imported as two /1 networks. */
     private static final Map<String, List<String>> WHOLE_FAMILY =
             Map.of("0.0.0.0/0", List.of("0.0.0.0/1", "128.0.0.0/1"), "::/0", List.of("::/1", "8000::/1"));
 
@@ -50,7 +50,7 @@ record NfsGrant(String client, Map<String, String> options, List<String> lost) {
      *
      * @param grants the first that matches a client applies; at least one admits somebody
      * @param mountPaths the options of {@link NfsExport} for the paths that clients mount
-     * @throws Invalid if a client is malformed, or clients differ in a setting that a share has only once
+     * @throws Invalid if a client is malformed, or clients differ in a setting that cannot be set per client
      */
     static Import.Found share(
             String file,

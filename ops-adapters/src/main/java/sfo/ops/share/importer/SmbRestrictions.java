@@ -49,7 +49,7 @@ final class SmbRestrictions {
         if (!settings.isYes("guest ok")) {
             consequences.remove("guest account");
         } else if (settings.isYes("guest only") && settings.isChanged("guest account")) {
-            // Every client acted as that account.
+            // On the original server, every client used the guest account.
             String account = settings.get("guest account");
             SmbOptions.violation("force user", account, true).ifPresent(expected -> {
                 throw new Invalid("guest account", account, expected);
@@ -89,7 +89,7 @@ final class SmbRestrictions {
         }
     }
 
-    /** A list that takes rights away stops matching if the users get other names. */
+    /** A list that denies access would stop matching if the user names change after the import. */
     private static void checkAccounts(SmbSettings settings) {
         List<String> renaming = new ArrayList<>(List.of(
                 "username map",

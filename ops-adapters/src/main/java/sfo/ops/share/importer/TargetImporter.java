@@ -55,7 +55,7 @@ public final class TargetImporter {
         return List.copyOf(skipped);
     }
 
-    /** The CHAP secret of a target that was found with a user. */
+    /** The CHAP secret of a user that an imported target names. */
     public String secret(String user) {
         return Objects.requireNonNull(secrets.get(user));
     }
@@ -87,7 +87,7 @@ public final class TargetImporter {
         return user;
     }
 
-    /** The refusal of a target whose initiators would get more access, or other data. */
+    /** The error for a target whose import would give initiators more access or different data. */
     static Invalid unsupported(String key, String value, String consequence) {
         return new Invalid(key, value, "a setting that the group's server can keep: " + consequence);
     }

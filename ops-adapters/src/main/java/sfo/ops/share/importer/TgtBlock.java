@@ -72,7 +72,7 @@ final class TgtBlock {
                 String line = continued + part;
                 continued.setLength(0);
                 if (!line.isEmpty() && !take(line, open, file, sources)) {
-                    // The line is not repeated, because it may contain a secret.
+                    // Do not quote the line, because it may contain a secret.
                     throw new Invalid(
                             "file",
                             file + ":" + number,

@@ -78,7 +78,7 @@ final class ClientAddresses {
         Known known = latest != null && isRecent(latest, REFRESH.multipliedBy(2)) ? stored.plus(latest.hosts) : stored;
         Duration limit = known.hosts.keySet().containsAll(clients) ? WAIT_IF_STORED : WAIT_IF_NEW;
         Map<String, List<Host>> answers = names.lookUp(clients, needsReverse(server), known.hosts, limit);
-        // The entry for an unanswered client keeps it from delaying the next failover.
+        // Store an entry even if the lookup got no answer, so that the client does not delay the next failover.
         known = new Known(
                         clients.stream().collect(Collectors.toMap(client -> client, client -> List.of())),
                         stored.askedAt)
@@ -112,7 +112,8 @@ final class ClientAddresses {
             Known asking = new Known(known.hosts, nanos.getAsLong());
             boolean reverse = needsReverse(server);
             if (byGroup.replace(server.group(), known, asking)) {
-                // The result is dropped if lookUp ran meanwhile: the step that called it must still hold.
+                // Discard the result if lookUp ran meanwhile, so that the step that called it still passes its
+                // verification.
                 background.execute(() -> byGroup.replace(
                         server.group(),
                         asking,
@@ -133,7 +134,9 @@ final class ClientAddresses {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** See {@link KernelExports}: it compares the names of hosts with earlier wildcards. */
+    /**
+     * Whether reverse lookups are needed, because {@link KernelExports} matches host names against earlier wildcards.
+     */
     private static boolean needsReverse(NfsServer server) throws HostException {
         return server.kernel() && ServerResolver.isNeeded(server.shares());
     }

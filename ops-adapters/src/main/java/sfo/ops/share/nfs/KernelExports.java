@@ -164,7 +164,7 @@ public record KernelExports(List<Export> all) {
 
     /**
      * The rules with addresses in place of names, and without those that an earlier rule covers. The kernel prefers a
-     * single host to a network or wildcard wherever it stands, but the first matching rule must apply.
+     * single host to a network or wildcard regardless of order, but the first matching rule must apply.
      */
     private static List<NfsClient> unshadowed(List<NfsClient> rules, Map<String, List<Host>> addresses) {
         List<NfsClient> kept = new ArrayList<>();

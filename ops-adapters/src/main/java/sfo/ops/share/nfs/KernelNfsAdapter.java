@@ -59,7 +59,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     /** The bundled program that ends the grace period. */
     private static final String RECOVERY = "nfsd-recovery";
 
-    /** A hung volume must not hold up a stop for longer. */
+    /** The longest time for which a hung volume may delay a stop. */
     private static final Duration LAST_RECORD = Duration.ofSeconds(1);
 
     /** The settings whose change needs a restart. */
@@ -296,7 +296,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         Server server = server(resource);
         boolean begun = Files.exists(server.folder()) || serves(resource, call);
         finishRecords(resource, server, call);
-        servers.stop(server, GRACE, call); // First, or a start script could still start nfsd.
+        servers.stop(server, GRACE, call); // Stop the processes first, or a start script could still start nfsd.
         if (begun && Files.exists(GroupServers.namespace(resource.group()))) {
             // Unpacking the script recreates the server's directory, which stays until nfsd has stopped.
             List<String> argv = List.of("unshare", "--mount", "/bin/sh", script(server), "stop");

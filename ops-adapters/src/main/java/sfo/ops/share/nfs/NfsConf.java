@@ -86,7 +86,7 @@ public final class NfsConf {
     /** The results of {@link #render} and {@link #exports}. */
     record Rendered(String config, String exports) {}
 
-    /** Decodes the shares only once, which counts in a failover with many exports. */
+    /** Decodes the shares only once, which saves time in a failover with many exports. */
     static Rendered rendered(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
         List<Block> blocks = blocks(server);
         StringBuilder out = new StringBuilder(NfsGlobals.render(server));
@@ -106,7 +106,10 @@ public final class NfsConf {
         return blocks.stream().map(block -> block.id + block.pseudo).sorted().collect(Collectors.joining(" "));
     }
 
-    /** Whether a reload gets from one configuration to the other. Ganesha does not move an export in its NFSv4 tree. */
+    /**
+     * Whether a reload can switch from one configuration to the other. Ganesha does not move an export in its NFSv4
+     * tree.
+     */
     static boolean isReloadable(String from, String to) {
         Map<String, String> before = pseudoPaths(from);
         Map<String, String> after = pseudoPaths(to);

@@ -24,7 +24,7 @@ final class NfsGlobals {
     /** What {@code nfs-server.sh} puts in front of the line that enables UDP, for NFS-Ganesha 5 and later. */
     private static final String START_OPTIONS = "    Allow_Set_Io_Flusher_Fail = true; Enable_UDP = false; #";
 
-    /** What it puts in front of the line that turns locks off, so that they are refused. */
+    /** What {@code nfs-server.sh} inserts before the line that disables locks, so that lock requests are refused. */
     private static final String REFUSE_LOCKS = "    Enable_NLM = true; NLM_Port = 32803; #";
 
     private NfsGlobals() {}

@@ -21,7 +21,7 @@ public final class NfsGrace {
     private static final Pattern WAIT =
             Pattern.compile("^(now|next) (OPENS|LOCKS|FILES) (\\d{1,4}) (\\S+) (.*)$", Pattern.MULTILINE);
 
-    /** What other clients cannot do during a wait. */
+    /** The operations that are blocked for other clients during the grace period. */
     private enum Scope {
         OPENS("open or lock files"),
         LOCKS("lock files"),

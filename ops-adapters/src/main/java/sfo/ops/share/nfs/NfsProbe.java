@@ -44,7 +44,10 @@ public final class NfsProbe {
     private static final int ACCES = 13;
     private static final int STALE = 70;
 
-    /** A server refuses a client with ACCES. No lookup needs ownership, so PERM means that the server itself is refused. */
+    /**
+     * The message for PERM. A denied client gets ACCES, and lookups need no ownership, so PERM means that the server
+     * process itself lacks permission.
+     */
     private static final String NOT_PERMITTED = "the server is not permitted to open files (%s); in a container, allow"
             + " CAP_DAC_READ_SEARCH and the system call open_by_handle_at";
 
@@ -140,7 +143,10 @@ public final class NfsProbe {
                 nfs.call(user, NFS, 3, LOOKUP, new Rpc.Xdr().opaque(directory).text(NONEXISTENT_NAME)));
     }
 
-    /** A server refuses squashed root from its cached attributes, which does not show that it reaches the file system. */
+    /**
+     * Repeats the lookup as the directory's owner. The server denies squashed root from cached attributes, so that
+     * denial does not prove that it can reach the file system.
+     */
     private static int lookUpAsOwner(Rpc nfs, byte[] directory) throws IOException {
         ByteBuffer reply = nfs.call(NFS, 3, GETATTR, new Rpc.Xdr().opaque(directory));
         int status = Rpc.number(reply);

@@ -223,7 +223,8 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         AtomicReference<String> served = new AtomicReference<>("");
         AtomicBoolean answered = new AtomicBoolean();
         Supplier<String> goal = () -> "serve '" + exports + "' (currently serving '" + served + "')";
-        // Ganesha answers once it has read all its exports. After that, answering is what keeps it busy.
+        // Ganesha answers once it has read all its exports. After that, its activity comes from our queries and does
+        // not indicate progress.
         GroupServers.Wait complete = wait -> servers.await(
                 server,
                 goal,

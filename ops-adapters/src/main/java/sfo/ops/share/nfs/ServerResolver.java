@@ -34,7 +34,7 @@ final class ServerResolver {
         if (!isNeeded(shares)) {
             return;
         }
-        // The oldest process is not one of a start script's short-lived commands.
+        // Use the oldest process, to avoid the start script's short-lived commands.
         Optional<ProcessHandle> process = servers.processes(server).stream()
                 .min(Comparator.comparing(one -> one.info().startInstant().orElse(Instant.MAX)));
         if (process.isEmpty()) {

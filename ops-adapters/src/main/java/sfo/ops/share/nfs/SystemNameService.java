@@ -89,7 +89,7 @@ public final class SystemNameService implements NameService {
             if (output.exit() == NOT_FOUND) {
                 output = exec.run(call, "getent", "--service=files", "netgroup", netgroup);
             }
-            // getent reports an unreachable directory server like a missing netgroup: neither is an answer.
+            // getent reports an unreachable directory server and a missing netgroup alike, so treat both as no answer.
             return output.ok()
                     ? Optional.of(MEMBER.matcher(output.out())
                             .results()
@@ -105,7 +105,7 @@ public final class SystemNameService implements NameService {
         try {
             List<Host> hosts = new ArrayList<>();
             for (InetAddress found : InetAddress.getAllByName(name)) {
-                // A copy has no IPv6 scope, which neither server accepts.
+                // Copy the address to drop its IPv6 scope, which neither server accepts.
                 InetAddress address = InetAddress.getByAddress(found.getAddress());
                 // DNS filters answer with 0.0.0.0, which Ganesha reads as everyone.
                 if (!address.isAnyLocalAddress()) {

@@ -170,7 +170,10 @@ class AcknowledgedChangesTest extends Sandbox {
         return losses;
     }
 
-    /** The model, completed by what the servers chose. Times that no client set need not be stored. */
+    /**
+     * The expected tree: the model plus the values that the servers chose. Timestamps that no client set need not be
+     * durable.
+     */
     private static SortedMap<String, Map<String, String>> expected(
             SortedMap<String, Map<String, String>> model, SortedMap<String, Map<String, String>> live) {
         SortedMap<String, Map<String, String>> expected = new TreeMap<>();

@@ -78,7 +78,7 @@ final class Clients implements AutoCloseable {
         version4 = new LibNfs(host, "/n", 4);
     }
 
-    /** Creates enough for any change to have something to work on. */
+    /** Creates the initial files, so that every kind of change has a target. */
     void prepare() throws Exception {
         while (model.values().stream()
                         .map(Clients::content)
@@ -325,7 +325,7 @@ final class Clients implements AutoCloseable {
         return pick(paths(Clients::isFile));
     }
 
-    /** Renaming a hard link onto its sibling does nothing. */
+    /** Picks a different file. Renaming a hard link onto another link to the same file would do nothing. */
     private String otherFile(String than) {
         return pick(paths(content -> isFile(content) && !content.equals(content(node(than)))));
     }

@@ -49,7 +49,7 @@ final class Tree {
         return properties;
     }
 
-    /** None on a file system that does not support them. */
+    /** Empty on a file system without extended attributes. */
     private static Map<String, String> extendedAttributes(Path path) {
         NativeLibrary libc = NativeLibrary.getInstance("c");
         byte[] buffer = new byte[4096];

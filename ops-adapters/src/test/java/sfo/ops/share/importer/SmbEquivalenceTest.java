@@ -90,7 +90,7 @@ class SmbEquivalenceTest extends Sandbox {
         host.servePlainSmb(own + text, "daemon", "bin");
     }
 
-    /** What each user is told by each share, then the files that result, with their owners and modes. */
+    /** Each share's responses to each user, followed by the resulting files with their owners and modes. */
     private List<String> observe(List<Share> shares, Path root) throws Exception {
         host.open();
         Path local = Files.writeString(dir.resolve("local"), "uploaded");

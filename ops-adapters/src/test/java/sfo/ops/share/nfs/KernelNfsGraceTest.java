@@ -30,7 +30,7 @@ class KernelNfsGraceTest extends NfsGraceContract {
         Files.writeString(list, stored);
     }
 
-    /** Such a server begins another epoch, and leaves the list alone. */
+    /** A server of an earlier release starts a new epoch without updating the list of state holders. */
     @Override
     void serveWithEarlierRelease() throws Exception {
         String stored = Files.readString(list);

@@ -27,7 +27,7 @@ import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
 
-/** Asks a server the same questions as several clients and users, to compare an import with its original. */
+/** Sends a server the same requests from several clients and users, to compare an import with its original. */
 final class NfsComparison {
     static final List<String> CLIENTS = List.of("10.98.7.1", "10.98.7.2", "10.98.7.130");
 

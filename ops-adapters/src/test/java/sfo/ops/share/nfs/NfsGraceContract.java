@@ -22,7 +22,9 @@ import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
 
-/** For which clients both NFS servers wait after a start. The whole grace period is longer than these tests wait. */
+/**
+ * Tests which clients each NFS server waits for after a start. The whole grace period is longer than these tests wait.
+ */
 abstract class NfsGraceContract extends Sandbox {
     static final String HOLDER = "Linux NFSv4.1 holder";
     static final String IDLE = "Linux NFSv4.1 unique/idle";

@@ -15,7 +15,7 @@ import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource.NfsServer;
 
-/** How both servers are told about rules per client and mount paths. */
+/** Tests how per-client rules and mount paths are rendered for both servers. */
 class NfsRulesTest {
     private static final Map<String, List<Host>> ADDRESSES = Map.of(
             "build", List.of(new Host("10.0.0.5", "build.example.com")),

@@ -29,7 +29,7 @@ import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Share;
 
-/** Creates and changes shares. A new share must be usable, although one that breaks later is only left offline. */
+/** Creates and changes shares. An unusable new share is rejected. A share that breaks later is left offline. */
 public final class LocalShares implements ShareOperations {
     private static final Duration JOIN = Duration.ofSeconds(60);
 
