@@ -28,7 +28,10 @@ final class FaultRepair {
 
     private FaultRepair() {}
 
-    /** The value is the first error, or empty. {@code unless} is as in {@link StepRunner#apply}. */
+    /**
+     * Runs the repair, and completes with the first error or an empty string. {@code unless} is as in
+     * {@link StepRunner#apply}.
+     */
     static CompletionStage<String> run(
             StepRunner runner, String saga, Plan plan, SagaRequest.Repair request, Supplier<String> unless) {
         Fault fault = request.fault();
@@ -52,7 +55,7 @@ final class FaultRepair {
                     sequence.check().equals(Optional.of(step)) ? Facts.NOTHING.withForcedUnmount() : Facts.NOTHING;
             actions.add(() -> runner.revert(saga, step, stopped).thenApply(outcome -> error(step, outcome)));
         }
-        // With the mount's tag, a release of the group ends a read-only check, and waits for a repair.
+        // Use the mount step's tag, so that releasing the group cancels a read-only check and waits for a repair.
         sequence.check()
                 .ifPresent(mount -> actions.add(() -> runner.waiting(() -> {
                     health.checkFileSystem(

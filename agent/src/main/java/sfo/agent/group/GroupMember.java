@@ -222,7 +222,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
         });
     }
 
-    /** A forwarded move gets the reserved disk space, as one that is typed here does. */
+    /** Handles a peer's message. A forwarded move may use the reserved disk space, like a local one. */
     private Effect<GroupEvent, GroupState> received(GroupState state, GroupMessage message) {
         Input input = new Input.Received(message);
         if (message instanceof GroupMessage.Forward forward

@@ -224,7 +224,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void afterARepairOfTheJournalAnOpenSagaTouchesNothingAndNeedsAttention() {
+    void openSagaNeedsAttentionAndChangesNothingAfterJournalRepair() {
         store(intended(Kind.FAILOVER, "one", "two"));
         repaired = Optional.of(java.time.Instant.now());
         start("boot");
@@ -275,7 +275,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void aFailingStepRollsBackWhatWasDoneLastFirst() {
+    void failedStepRevertsCompletedStepsInReverseOrder() {
         host.failing.put("apply open", 1);
         open(start("boot"), Kind.FAILOVER, ONE, TWO, OPEN);
 
@@ -288,7 +288,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void aRollbackLeavesWhatWasThereBefore() {
+    void rollbackKeepsPreexistingResources() {
         host.there.add("one");
         host.failing.put("apply two", 1);
         open(start("boot"), Kind.FAILOVER, ONE, TWO);
@@ -304,7 +304,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void anInverseThatFailsIsTriedAgain() {
+    void retriesFailedRevert() {
         host.failing.put("apply two", 1);
         host.failing.put("revert one", 2);
         open(start("boot"), Kind.FAILOVER, ONE, TWO);
@@ -313,7 +313,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void anInverseThatFailedThreeTimesNeedsAttentionWithEveryOpenItem() {
+    void needsAttentionAndListsOpenItemsAfterThreeFailedReverts() {
         host.failing.put("apply open", 1);
         host.failing.put("revert two", 99);
         open(start("boot"), Kind.FAILOVER, ONE, TWO, OPEN);
@@ -395,7 +395,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void aPermitThatRanOutMeanwhileOpensNothing() {
+    void doesNotOpenUnderExpiredPermit() {
         CountDownLatch go = hold("apply two");
         ActorRef<Command> actor = start("boot");
         open(actor, Kind.HAND_OVER, ONE, TWO, OPEN);
@@ -454,7 +454,7 @@ class FailoverSagaTest {
     }
 
     @Test
-    void aReleaseWhileAStepActsWaitsForItAndTakesItDown() {
+    void releaseWaitsForRunningStepAndRevertsIt() {
         CountDownLatch go = hold("apply two");
         ActorRef<Command> ref = start("boot");
         open(ref, Kind.FAILOVER, ONE, TWO, OPEN);

@@ -76,7 +76,8 @@ class AutoFailoverOnMachinesIT extends Scenario {
         b.sfo.whenReady("undo demo -y");
         writer.awaitWrite();
 
-        a.sfo.must("group set demo --auto-failover on"); // It has stopped after its second use.
+        // Automatic failover has suspended itself after its second use.
+        a.sfo.must("group set demo --auto-failover on");
         awaitProtected(a);
         spare.hang();
         awaitTakeover(writer);

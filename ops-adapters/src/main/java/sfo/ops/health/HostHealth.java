@@ -31,7 +31,7 @@ public final class HostHealth implements HealthProbes {
     private static final Duration HANG_LIMIT = Duration.ofSeconds(20);
 
     /**
-     * What the probes need of the host.
+     * The probes' dependencies on the host.
      *
      * @param disks the device or file of a primary volume, by its group
      * @param offline the shares and LUNs that a group's servers were started without
@@ -96,7 +96,7 @@ public final class HostHealth implements HealthProbes {
 
     private List<Fault> served(Watched watched, boolean now, Call call) throws HostException {
         for (VolumeWatch volume : watched.volumes.values()) {
-            // Even an idle volume is probed if its disk looks wrong.
+            // Probe even an idle volume if its disk shows a fault.
             volume.probe()
                     .start(
                             WRITE_INTERVAL,

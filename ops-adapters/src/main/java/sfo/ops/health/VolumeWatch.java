@@ -94,7 +94,7 @@ final class VolumeWatch {
             return checked.or(
                     () -> Optional.of(Fault.Kind.VOLUME.fails(name, "volume " + name + " fails writes: " + error)));
         }
-        // A back end that knows its disk has just found that to be slow, not hung.
+        // If the back end can inspect its disk, it has just found the disk to be slow but not hung.
         if (hangs && !below.waitsForReplica() && !(hangsBelow && below.disk().isPresent())) {
             return Optional.of(Fault.Kind.VOLUME.hangs(
                     name,

@@ -88,7 +88,7 @@ public final class MemberRules {
 
     private MemberRules() {}
 
-    /** @param memory that of the previous decision, or {@link Memory#fresh} */
+    /** @param memory the in-memory state after the previous decision, or {@link Memory#fresh} */
     public static Decision on(Member me, GroupState journal, Memory memory, Moment now, Input input) {
         Machines m = new Machines(me, journal, memory, now, SIGNALS);
         INPUTS.accept(m, input);
@@ -163,7 +163,7 @@ public final class MemberRules {
         pollOperation(m);
     }
 
-    /** What the operation in progress waits for may have happened, or timed out. */
+    /** Checks whether the current operation's wait has ended or timed out. */
     private static void pollOperation(Machines m) {
         m.vote.poll(); // A handover that starts now should find its receiver recorded as current.
         m.change.poll();

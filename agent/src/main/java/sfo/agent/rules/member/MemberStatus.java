@@ -131,7 +131,7 @@ public final class MemberStatus {
         return all;
     }
 
-    /** What keeps automatic failover from running although it is turned on, on this appliance and on those that respond. */
+    /** Why automatic failover, although enabled, would not run on this appliance or on its responding peers. */
     public static List<Reason> automaticFailover(Member me, GroupState journal, Memory memory) {
         Optional<AutoFailover> setting = journal.definition().flatMap(GroupDefinition::autoFailover);
         if (setting.isEmpty()) {

@@ -90,7 +90,10 @@ final class ResourceChange {
                         "the change was rolled back and the group is served as before: " + result.error());
     }
 
-    /** Safe at any time, because every voter that knows both settings also votes under the old ones. */
+    /**
+     * Restores the old quorum settings. That is safe at any time, because every voter that knows both settings also
+     * votes under the old ones.
+     */
     void restoreQuorumSettings() {
         context.definition()
                 .former()

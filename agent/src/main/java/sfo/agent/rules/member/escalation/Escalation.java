@@ -86,7 +86,7 @@ public final class Escalation {
         context.tellSaga(context.journal().servingSaga().orElseThrow(), new SagaRequest.Repair(fault, attempt));
     }
 
-    /** The member to which the group goes by itself now. */
+    /** The member to which the group should now be handed over automatically, if any. */
     private Optional<String> handoverFor() {
         return Ladder.cause(health.faults())
                 .filter(fault -> health.rung(fault) == Rung.HAND_OVER && (context.isActive() || fault.isOfStorage()))
@@ -117,7 +117,7 @@ public final class Escalation {
                 && handoverFor().isPresent();
     }
 
-    /** Empty until the probes have answered. */
+    /** This appliance's health report; empty until the probes have answered. */
     public Optional<Health> report() {
         if (!context.exists() || (!health.isKnown() && health.faults().isEmpty() && !health.isStalled())) {
             return Optional.empty();
@@ -153,7 +153,7 @@ public final class Escalation {
 
     private record Advice(String text, String command) {}
 
-    /** A command is named only where the rules that admit it would do so now. */
+    /** Returns advice for the faults. It names a command only if that command would be accepted now. */
     private Advice advice(List<Fault> faults) {
         String group = context.group();
         Advice details = new Advice("for details", "sfo status " + group);

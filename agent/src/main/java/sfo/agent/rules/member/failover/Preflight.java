@@ -69,7 +69,7 @@ public final class Preflight {
         this.election = election;
     }
 
-    /** The appliance that a failover is from, unless the operator names one. */
+    /** The appliance to fail over from, unless the operator names one. */
     String failed() {
         return context.ownsClaim()
                 ? context.otherMembers().get(0)
@@ -198,7 +198,7 @@ public final class Preflight {
                 .toList();
     }
 
-    /** What the voters are asked to confirm about the local replicas. */
+    /** The evidence for up-to-date local replicas that the voters are asked to confirm. */
     Basis basis(GroupDefinition group) {
         return VoteRules.decides(group, context.journal().replicas()) ? Basis.RECORD : Basis.TIMING;
     }
@@ -304,7 +304,7 @@ public final class Preflight {
                         findings(assessment, false, true).stream().anyMatch(reason -> reason.weight() == Weight.LOSSY));
     }
 
-    /** What refuses a failover before its checks run. */
+    /** The reasons that refuse a failover before its checks run. */
     private List<Reason> notAdmitted() {
         if (context.ownsClaim()) {
             return List.of(heldHere());

@@ -104,7 +104,7 @@ public final class ResumeMachine {
         }
     }
 
-    /** An override also applies to a lease that is about to expire. */
+    /** Whether clients are paused. An override also applies to a lease that is about to expire. */
     private boolean isPaused(OperatorRequest.Resume request) {
         return context.isActive()
                 && (vote.isHolding()
@@ -246,7 +246,8 @@ public final class ResumeMachine {
                 claims.store(claims.next(replicas.highestGeneration()), why);
             }
             if (lease.hasLease() || context.journal().abstains()) {
-                // A new claim is unbound, so it needs no voter; and it is above any that the journal has lost.
+                // A new claim is not bound by the lease, so it needs no voter. It also outranks any claim that the
+                // journal has lost.
                 claims.store(claims.next(), why);
             }
             sagas.skip(request.skip());

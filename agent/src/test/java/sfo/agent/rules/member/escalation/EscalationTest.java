@@ -147,7 +147,7 @@ class EscalationTest {
     }
 
     @Test
-    void aDetachedDiskIsServedAndStillSendsTheGroupAway() {
+    void detachedDiskKeepsServingAndTriggersHandover() {
         Fault detached = Kind.DETACHED.fails("tank", "served from the replica");
         find(a, detached);
         assertThat(handsOver()).isTrue();
