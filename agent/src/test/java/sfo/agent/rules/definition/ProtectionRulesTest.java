@@ -21,6 +21,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Names;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Terms;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
@@ -87,9 +88,9 @@ class ProtectionRulesTest {
     @Test
     void anOlderWitnessWouldDropTheNewFields() {
         Views.SurveyView older = new Views.SurveyView("w", List.of(), List.of(), true, List.of("a", "b"));
-        assertThat(Prerequisites.toVote(witnessed(4), older)).isEmpty();
-        assertThat(Prerequisites.toVote(witnessed(4).withAutoFailover(ON), older)
-                        .map(Reason::code))
+        GroupDefinition existing = witnessed(4).withServerSettings(ServerSettings.DEFAULT);
+        assertThat(Prerequisites.toVote(existing, older)).isEmpty();
+        assertThat(Prerequisites.toVote(existing.withAutoFailover(ON), older).map(Reason::code))
                 .contains("UPGRADE-NEEDED");
     }
 
