@@ -90,8 +90,7 @@ class RecommendedSetupIT extends Scenario {
         writers.add(busy.mount(Protocol.ISCSI, "vm").start(Program.APPEND));
         writers.add(busy.mount(Protocol.NFS3, "export").start(Program.APPEND));
         writers.add(busy.mount(Protocol.NFS4, "export").start(Program.CREATE));
-        // The page's "-o guest" mount cannot write to a directory that it has created.
-        writers.add(busy.mount(Protocol.SMB, "docs").start(Program.CREATE));
+        writers.add(busy.mount(Protocol.SMB, "docs", "guest").start(Program.CREATE));
     }
 
     private void cutPowerOfHome(ChatService chat) {
