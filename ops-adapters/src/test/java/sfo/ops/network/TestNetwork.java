@@ -139,6 +139,8 @@ public final class TestNetwork {
     }
 
     boolean clientReaches(String address) {
+        // After an unanswered ping, the next address resolution is up to a second away, which is this ping's limit.
+        ip(client, "neighbour flush dev eth0 nud incomplete");
         return attempt(in(client), "ping", "-n", "-c1", "-W1", address).ok();
     }
 
