@@ -52,6 +52,9 @@ public final class FailoverMachine {
     /** The delay before the saga is prepared. Starting earlier would hold up the liveness probes. */
     private static final Duration PREPARE_DELAY = Duration.ofMillis(100);
 
+    /** The voters get this long to answer, even if slow pre-flight checks have used up the failover's time limit. */
+    private static final Duration LEAST_VOTING_TIME = Duration.ofSeconds(3);
+
     /** An automatic failover polls for the lease and the votes, because the one-second tick would delay it. */
     private static final long POLL_MILLIS = 100;
 
@@ -327,7 +330,7 @@ public final class FailoverMachine {
             // The failed appliance's backup may hold a definition that no voter has received.
             context.storeIfNewer(assessment.group());
             Ballot ballot = new Ballot(assessment.group(), takeover.claim(), basis(assessment), Map.of());
-            operation.enter(new FailoverState.Voting(takeover, ballot));
+            operation.enter(new FailoverState.Voting(takeover, ballot, context.deadline(LEAST_VOTING_TIME)));
             requestVotes();
         }
     }
@@ -355,7 +358,7 @@ public final class FailoverMachine {
     public void onVote(GroupMessage.Acknowledge answer) {
         operation.stage(FailoverState.Voting.class).ifPresent(state -> {
             var counted =
-                    new FailoverState.Voting(state.takeover(), state.ballot().with(answer));
+                    new FailoverState.Voting(state.takeover(), state.ballot().with(answer), state.earliestTimeout());
             operation.enter(counted);
             countVotes(counted);
             // A voter with an older record catches up from this appliance's heartbeats.
@@ -387,7 +390,8 @@ public final class FailoverMachine {
             yieldTo(higher.get());
         } else if (hasResponded(state.takeover())) {
             operation.finish(FailoverRefusals.stillResponding(assessment));
-        } else if (operation.hasWaited(CurrentOperation.PEER_TIMEOUT.plus(lease.voteDelay()))) {
+        } else if (operation.hasWaited(CurrentOperation.PEER_TIMEOUT.plus(lease.voteDelay()))
+                && context.isPast(state.earliestTimeout())) {
             refuse(
                     assessment,
                     FailoverRefusals.noMajority(

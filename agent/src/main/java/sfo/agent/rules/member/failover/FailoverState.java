@@ -25,8 +25,12 @@ public sealed interface FailoverState extends Stage {
     /** The failed appliance's lease has not expired yet. */
     record AwaitingLease(Takeover takeover) implements FailoverState {}
 
-    /** A majority of the voters must grant the claim. */
-    record Voting(Takeover takeover, Ballot ballot) implements FailoverState, Candidacy {}
+    /**
+     * A majority of the voters must grant the claim.
+     *
+     * @param earliestTimeout by the monotonic clock
+     */
+    record Voting(Takeover takeover, Ballot ballot, long earliestTimeout) implements FailoverState, Candidacy {}
 
     /**
      * A takeover that has passed the pre-flight checks.

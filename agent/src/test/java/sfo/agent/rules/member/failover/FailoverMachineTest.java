@@ -795,4 +795,15 @@ class FailoverMachineTest {
                 .as("the duration of the probe")
                 .containsExactly(500L);
     }
+
+    @Test
+    void waitsForVotesAfterSlowChecks() {
+        OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1).wants(OneMember.failover());
+        b.at(20_000).proved(OneMember.failover(), "a");
+        assertThat(b.answered()).isEmpty();
+        assertThat(b.at(22_000).tick().answered()).isEmpty();
+        Claim mine = b.voting();
+        b.hears(new GroupMessage.Acknowledge("c", "files", mine, mine));
+        assertThat(b.state.claim()).isEqualTo(mine);
+    }
 }
