@@ -314,6 +314,14 @@ static bool may_name_reserved_file(const struct request *request, const struct c
     return false;
 }
 
+/* Linux omits its state number from a reclaim. The server would take the next lock for a rebooted client's, and deny it. */
+static void complete_state(uint8_t *message, const struct request *request) {
+    pthread_mutex_lock(&mutex);
+    if (request->reclaim && !request->state) set_state(message, request, requester()->state);
+    else record_state(requester(), request->state);
+    pthread_mutex_unlock(&mutex);
+}
+
 /* The sender is NULL for a connected socket. */
 static void begin_request(int fd, const struct sockaddr *sender, uint8_t *message, size_t size) {
     struct request request;
@@ -327,6 +335,7 @@ static void begin_request(int fd, const struct sockaddr *sender, uint8_t *messag
             current.peer[0] = '\0';
         }
     }
+    if (request.state_field) complete_state(message, &request);
     if (request.action != OPEN_FILE && request.action != COMPLETE_RECLAIM && !request.reclaim && !request.blocking) return;
     pthread_mutex_lock(&mutex);
     struct client *client = requester();

@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* The stamp, then a line for each hold: the hashes of the client's record and of the file, and the client's address. */
+/* The stamp, then a line for each hold: the hashes of the client's record and of the file, then its address and state number. */
 #define LIST "nfs-holders"
 #define UNIDENTIFIED "?"
 enum { RETRY_SECONDS = 10 };
@@ -163,7 +163,7 @@ static struct hold *find_hold(const struct client *client, uint64_t file, int de
 }
 
 static void print_hold(FILE *out, const struct client *client, uint64_t file) {
-    fprintf(out, "%016" PRIx64 " %016" PRIx64 " %s\n", hash_text(client->record), file, client->address);
+    fprintf(out, "%016" PRIx64 " %016" PRIx64 " %s %" PRIu32 "\n", hash_text(client->record), file, client->address, client->state);
 }
 
 /* A full volume must still be served. An empty list has no stamp, so the next server waits for every client. */
@@ -249,6 +249,11 @@ void finish_reclaim(struct client *client) {
     }
 }
 
+void record_state(struct client *client, uint32_t state) {
+    list.outdated |= client->holds && client->state != state;
+    client->state = state;
+}
+
 /* status-monitor.sh removes a client's record when it has had time to reclaim. */
 static void find_notified_clients(void) {
     char path[PATH_MAX];
@@ -271,10 +276,12 @@ static bool read_list(FILE *in, const char *stamp) {
     if (!fgets(line, sizeof line, in) || !starts_with(line, stamp) || line[strlen(stamp)] != '\n') return false;
     while (fgets(line, sizeof line, in)) {
         uint64_t holder, file;
-        if (sscanf(line, "%16" SCNx64 " %16" SCNx64 " %45s", &holder, &file, address) != 3) return false;
+        uint32_t state = 0;
+        if (sscanf(line, "%16" SCNx64 " %16" SCNx64 " %45s %" SCNu32, &holder, &file, address, &state) < 3) return false;
         for (struct client *client = clients; client; client = client->next) {
             bool same = holder == hash_text(client->record);
             if (same) copy_address(client->address, address);
+            if (same) client->state = state;
             if (same || (client->kind == V3 && holder == hash_text(UNIDENTIFIED))) add_hold(client, file, UNRECLAIMED);
         }
     }

@@ -36,6 +36,8 @@ struct client {
     char name[80];
     /* The NFSv4 client ID that this server gave out, or zero. */
     uint64_t id;
+    /* The state number in an NFSv3 client's latest lock, or zero. */
+    uint32_t state;
     bool may_reclaim;
     struct hold *holds;
 };
@@ -75,6 +77,7 @@ void store_holds(const char *stamp);
 bool add_hold(struct client *client, uint64_t file, int descriptor);
 void release_hold(struct client *client, uint64_t file, int descriptor);
 void finish_reclaim(struct client *client);
+void record_state(struct client *client, uint32_t state);
 
 bool is_awaited(const struct client *client);
 bool is_awaited_for(const struct client *client, uint64_t file);

@@ -138,6 +138,8 @@ static enum action read_nlm(struct reader *in, uint32_t procedure, struct reques
         skip(in, 5);     /* svid, l_offset, l_len */
         request->blocking = blocks ? in->offset : 0;
         request->reclaim = offset_if_set(in);
+        request->state_field = in->offset;
+        request->state = number(in);
         return LOCK_FILE;
     }
     case NLM_SHARE:
@@ -177,6 +179,10 @@ void make_ordinary(uint8_t *message, size_t size, const struct request *request)
 void prevent_blocking(uint8_t *message, const struct request *request) {
     uint8_t *lowest = message + request->blocking + WORD - 1;
     *lowest = request->v3 ? true : *lowest - (READW_LT - READ_LT);
+}
+
+void set_state(uint8_t *message, const struct request *request, uint32_t state) {
+    memcpy(message + request->state_field, &(uint32_t){htonl(state)}, WORD);
 }
 
 uint64_t client_of_reply(const uint8_t *message, size_t size) {

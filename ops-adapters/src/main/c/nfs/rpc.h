@@ -30,6 +30,9 @@ struct request {
     size_t reclaim;
     /* For a blocking lock, the offset of the field that prevent_blocking changes. Otherwise zero. */
     size_t blocking;
+    /* For an NFSv3 lock, the offset of the client's state number, which changes when it reboots. Otherwise zero. */
+    size_t state_field;
+    uint32_t state;
     /* The file handle, within the message. Its size is zero if the request selects the file in another way. */
     const uint8_t *handle;
     size_t handle_size;
@@ -46,6 +49,8 @@ void make_ordinary(uint8_t *message, size_t size, const struct request *request)
  * with "in grace".
  */
 void prevent_blocking(uint8_t *message, const struct request *request);
+
+void set_state(uint8_t *message, const struct request *request, uint32_t state);
 
 /* The client of the session in a reply, or zero. */
 uint64_t client_of_reply(const uint8_t *message, size_t size);

@@ -202,6 +202,20 @@ abstract class NfsGraceContract extends Sandbox {
         assertThat(rival.lock("n", "file")).isEqualTo(Nfs41Client.DENIED);
     }
 
+    /** SQLite does this in each transaction. */
+    @Test
+    void aReclaimedNfs3ReadLockCanBecomeAWriteLock() throws Exception {
+        assertThat(version3.lockShared("file")).isZero();
+        crash();
+        start();
+        restart();
+
+        assertThat(version3.reclaimShared("file")).isZero();
+        grace.end(call());
+
+        assertThat(version3.lock("file")).isZero();
+    }
+
     @Test
     void refusesNfs3LocksIfTheyAreOffOrCannotBeRecorded() throws Exception {
         settings = settings.withNfs3Locks(false);

@@ -17,18 +17,26 @@ record NlmClient(ServerHost host) {
     private static final int PROGRAM = 100021;
 
     int lock(String file) throws HostException {
-        return host.client.call(() -> request(file, 0, 0), Sandbox.call());
+        return host.client.call(() -> request(file, 0, 1, 0), Sandbox.call());
     }
 
     int lockOrQueue(String file) throws HostException {
-        return host.client.call(() -> request(file, 1, 0), Sandbox.call());
+        return host.client.call(() -> request(file, 1, 1, 0), Sandbox.call());
     }
 
     int reclaim(String file) throws HostException {
-        return host.client.call(() -> request(file, 0, 1), Sandbox.call());
+        return host.client.call(() -> request(file, 0, 1, 1), Sandbox.call());
     }
 
-    private static int request(String file, int block, int reclaim) throws IOException {
+    int lockShared(String file) throws HostException {
+        return host.client.call(() -> request(file, 0, 0, 0), Sandbox.call());
+    }
+
+    int reclaimShared(String file) throws HostException {
+        return host.client.call(() -> request(file, 0, 0, 1), Sandbox.call());
+    }
+
+    private static int request(String file, int block, int exclusive, int reclaim) throws IOException {
         byte[] export = handle(call(20048, 100005, 3, 1, new Rpc.Xdr().text("/n")));
         byte[] handle =
                 handle(call(2049, 100003, 3, 3, new Rpc.Xdr().opaque(export).text(file)));
@@ -40,15 +48,17 @@ record NlmClient(ServerHost host) {
                         new Rpc.Xdr().number(PROGRAM).number(4).number(6).number(0))
                 .getInt();
         assertThat(port).as("the lock manager's port").isPositive();
-        // An exclusive lock on the whole file
+        // A lock on the whole file
         Rpc.Xdr lock = new Rpc.Xdr()
                 .text("1")
                 .number(block)
-                .number(1)
+                .number(exclusive)
                 .text("client")
                 .opaque(handle)
                 .text("1@client");
-        lock.number(1).number(0).number(0).number(0).number(0).number(reclaim).number(3);
+        lock.number(1).number(0).number(0).number(0).number(0).number(reclaim);
+        // Linux omits its state number from a reclaim.
+        lock.number(reclaim == 0 ? 3 : 0);
         ByteBuffer reply = call(port, PROGRAM, 4, 2, lock);
         Rpc.opaque(reply);
         return reply.getInt();
