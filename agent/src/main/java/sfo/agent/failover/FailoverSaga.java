@@ -110,6 +110,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     /** Set when another appliance owns the group. Queued steps must then not open an interface. */
     private volatile boolean released;
 
+    private Optional<SagaRequest> reversal = Optional.empty();
+
     /** Set when the saga begins to revert. Repairs must then not apply any resource. */
     private volatile boolean goesBack;
 
@@ -206,7 +208,10 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
 
     private Effect<SagaEvent, SagaState> submitted(SagaState state, SagaRequest order) {
         released |= order instanceof SagaInput.Release;
-        goesBack |= reverses(order);
+        if (reverses(order)) {
+            goesBack = true;
+            reversal = Optional.of(order);
+        }
         if (waits(state, order)) {
             return Effect().stash();
         } else if (order instanceof SagaInput input) {
@@ -423,9 +428,10 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     }
 
     private void revert(SagaState state, Step step) {
-        CompletionStage<Step> drained = SagaRules.drainsBefore(state, step, released)
-                ? runner.drain(saga, step, () -> released)
-                : CompletableFuture.completedFuture(step);
+        CompletionStage<Step> drained =
+                !released && reversal.isPresent() && SagaRules.drainsBefore(state, step, reversal.get())
+                        ? runner.drain(saga, step, () -> released)
+                        : CompletableFuture.completedFuture(step);
         context.pipeToSelf(
                 drained.thenCompose(next -> runner.release(saga, next, state.goesBackTo(next))),
                 (o, e) -> new Submit(

@@ -47,9 +47,11 @@ class RecommendedSetupIT extends Scenario {
         startWriters();
         cluster.awaitReady(a);
 
+        long planned = System.nanoTime();
         survive("a move to b", b, () -> a.sfo.whenReady("move g1 --to b"));
         survive("a reboot of b", a, InstalledNode.of(b)::reboot);
         survive("a reboot of a", b, InstalledNode.of(a)::reboot);
+        assertThat(writers.errors(planned)).isEmpty();
         survive("an isolation of b", a, () -> {
             lan().isolate(b);
             a.sfo.awaitServing();

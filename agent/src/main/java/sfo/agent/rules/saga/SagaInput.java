@@ -40,10 +40,15 @@ public sealed interface SagaInput extends SagaRequest {
      */
     record Checked(String missing) implements SagaInput {}
 
-    /** Reverts the steps, and then hands the group over. */
-    record Undo(String to, String user, String reason, boolean move, boolean force) implements SagaInput {
+    /**
+     * Reverts the steps, and then hands the group over.
+     *
+     * @param failing whether a fault keeps this appliance from serving its clients
+     */
+    record Undo(String to, String user, String reason, boolean move, boolean force, boolean failing)
+            implements SagaInput {
         public Undo(String to, String user, String reason) {
-            this(to, user, reason, false, false);
+            this(to, user, reason, false, false, false);
         }
     }
 

@@ -327,13 +327,16 @@ public final class SagaRules {
 
     /**
      * Whether clients may finish their requests before this step is reverted. Only a planned handover has time for that:
-     * this appliance still owns the group, and its storage works.
+     * this appliance still owns the group, and can serve it.
+     *
+     * @param latest the latest request to revert that this agent process has received
      */
-    public static boolean drainsBefore(SagaState state, Step step, boolean released) {
+    public static boolean drainsBefore(SagaState state, Step step, SagaRequest latest) {
         return step.resource() instanceof Resource.OpenInterface
-                && !released
+                && latest instanceof SagaInput.Undo undo
+                && !undo.failing()
                 && state.attempts().getOrDefault(step.id(), 0) == 0
-                && state.undo().filter(undo -> !undo.force()).isPresent();
+                && state.undo().isPresent();
     }
 
     /** Whether the step may have changed the host. */

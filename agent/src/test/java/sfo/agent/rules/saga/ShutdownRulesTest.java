@@ -51,18 +51,19 @@ class ShutdownRulesTest {
     @Test
     void clientsAreDrainedOnlyBeforeTheAddressClosesInAPlannedHandover() {
         SagaState serving = done(PLAN.steps());
-        Function<Boolean, SagaState> moving = force -> serving.apply(
-                new SagaEvent.UndoRequested(serving.ordinal() + 1, "a", "root", "", Instant.EPOCH, true, force));
+        SagaState moving = serving.apply(
+                new SagaEvent.UndoRequested(serving.ordinal() + 1, "a", "root", "", Instant.EPOCH, true, true));
+        Function<Boolean, SagaRequest> forced = failing -> new SagaInput.Undo("a", "root", "", true, true, failing);
 
-        assertThat(drained(moving.apply(false), false)).containsExactly("open.fo0");
-        assertThat(drained(moving.apply(false), true)).isEmpty();
-        assertThat(drained(moving.apply(true), false)).isEmpty();
-        assertThat(drained(serving, false)).isEmpty();
+        assertThat(drained(moving, forced.apply(false))).containsExactly("open.fo0");
+        assertThat(drained(moving, forced.apply(true))).isEmpty();
+        assertThat(drained(moving, new SagaInput.Release("a is active"))).isEmpty();
+        assertThat(drained(serving, forced.apply(false))).isEmpty();
     }
 
-    private static Stream<String> drained(SagaState state, boolean released) {
+    private static Stream<String> drained(SagaState state, SagaRequest request) {
         return PLAN.steps().stream()
-                .filter(step -> SagaRules.drainsBefore(state, step, released))
+                .filter(step -> SagaRules.drainsBefore(state, step, request))
                 .map(Step::id);
     }
 

@@ -47,6 +47,13 @@ public final class Applications {
         }
     }
 
+    /** @param since a value of {@link System#nanoTime} */
+    public List<String> errors(long since) {
+        return programs.stream()
+                .flatMap(program -> program.errors(since).stream())
+                .toList();
+    }
+
     /** Stops all programs, and reads every acknowledged change back. */
     public void assertNothingLost() {
         programs.forEach(program -> program.workload().close());

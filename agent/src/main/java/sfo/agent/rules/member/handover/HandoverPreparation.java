@@ -242,11 +242,13 @@ public final class HandoverPreparation {
         }
         Operator by = move().map(OperatorRequest.Planned::by)
                 .orElseGet(() -> undo().orElseThrow().by());
-        boolean force = ReleaseRules.isFailing(health.faults())
+        boolean failing = ReleaseRules.isFailing(health.faults());
+        boolean force = failing
                 || move().map(move -> move.request().force())
                         .orElseGet(() -> undo().orElseThrow().request().force());
         context.raise(new Signal.HandingOver());
-        operation.run(sagas.reopen(command, new SagaInput.Undo(to, by.user(), by.reason(), move().isPresent(), force)));
+        operation.run(sagas.reopen(
+                command, new SagaInput.Undo(to, by.user(), by.reason(), move().isPresent(), force, failing)));
     }
 
     /** The member for which this appliance is releasing the group; empty if it is not. */

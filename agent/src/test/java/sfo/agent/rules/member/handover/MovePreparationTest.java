@@ -105,7 +105,8 @@ public class MovePreparationTest {
                         "w", GROUP, new MemberEffect.CheckHealth(GROUP, Optional.of("files-1"))));
         a.on(MOUNTS_FREE);
         assertThat(a.events()).containsExactly(new GroupEvent.OperationReopened(6, "files-1", "move", Sample.NOON));
-        assertThat(a.told("files-1")).containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, false));
+        assertThat(a.told("files-1"))
+                .containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, false, false));
     }
 
     @Test
@@ -256,7 +257,8 @@ public class MovePreparationTest {
         assertThat(a.hears(request).effects()).as("a duplicate").isEmpty();
 
         a.on(new Input.MountsInspected(id, List.of()));
-        assertThat(a.told("files-1")).containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, false));
+        assertThat(a.told("files-1"))
+                .containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, false, false));
         assertThat(b.hears(sent(a, GroupMessage.ForwardProgress.class)).shown())
                 .extracting(Progress::title)
                 .containsExactly("b is up to date");
@@ -299,7 +301,8 @@ public class MovePreparationTest {
         OneMember a = ready().wants(new OperatorRequest.Planned(
                         new Requests.Planned("files", Kind.MOVE, "b", false, true), OneMember.ROOT))
                 .on(new Input.MountsInspected("w", List.of(ReasonCode.MOUNT_BUSY.blocks("in use by vi", "stop it"))));
-        assertThat(a.told("files-1")).containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, true));
+        assertThat(a.told("files-1"))
+                .containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, true, false));
     }
 
     @Test
@@ -307,6 +310,7 @@ public class MovePreparationTest {
         OneMember a = ready().wants(moveTo("b"));
         a.on(new Input.HealthChecked(a.state.servingSaga(), List.of(Fault.Kind.LINK.fails("fo0", "no carrier"))))
                 .on(new Input.MountsInspected("w", List.of(ReasonCode.MOUNT_BUSY.blocks("in use by vi", "stop it"))));
-        assertThat(a.told("files-1")).containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, true));
+        assertThat(a.told("files-1"))
+                .containsExactly(new SagaInput.Undo("b", "root", "typed by hand", true, true, true));
     }
 }
