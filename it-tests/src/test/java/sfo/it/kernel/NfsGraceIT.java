@@ -62,8 +62,8 @@ class NfsGraceIT extends Scenario {
             a.sfo.must("share set demo m --mount-path /moved");
             a.sfo.must("share destroy demo m -y");
         });
-        observe("a restart", () -> a.sfo.must("group set demo --nfs-lease 180"));
-        observe("a move beside an idle client", () -> {
+        withoutErrors("a restart", () -> a.sfo.must("group set demo --nfs-lease 180"));
+        withoutErrors("a move beside an idle client", () -> {
             b.sfo.whenReady("move demo --to b -y");
             assertThat(awaited(b)).doesNotContain("nfs-client:10.77.0.62");
         });

@@ -472,7 +472,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     public void drainClients(String group, BooleanSupplier abandoned, Call call) throws HostException {
         new SmbClients(exec, servers).drain(group, abandoned, call);
         if (!abandoned.getAsBoolean()) {
-            NfsDrain.beforeMove(servers, group, call);
+            NfsDrain.beforeMove(exec, servers, group, call);
         }
     }
 

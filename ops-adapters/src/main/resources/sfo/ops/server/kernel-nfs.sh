@@ -1,5 +1,5 @@
 #!/bin/sh
-# kernel-nfs.sh start|queue|change|silence|stop FOLDER [GROUP STATE]
+# kernel-nfs.sh start|queue|change|drain|silence|stop FOLDER [GROUP STATE]
 # The kernel's NFS server in the group host, which knows nothing of the host's own. In FOLDER: "binds" and "exports", tables of what is
 # exported, and "gone", paths that are exported no more. STATE is where nfsdcld keeps which clients may reclaim.
 set -e
@@ -17,6 +17,23 @@ end() {
     for process in /proc/[0-9]*; do
         pid=${process#/proc/}
         if [ "$pid" != $$ ] && [ "$(readlink "$process/ns/mnt")" = "$own" ]; then kill "$pid"; fi
+    done
+}
+
+# Drops new requests for some seconds, and waits for those that are being executed. TCP's acknowledgements still pass.
+drain() {
+    nft -f - <<END || return
+table inet sfo_nfsd {
+    set draining { type inet_service; flags timeout; }
+    chain drain { type filter hook input priority 0; }
+}
+flush chain inet sfo_nfsd drain
+add rule inet sfo_nfsd drain iif != lo tcp dport @draining meta length > 100 drop
+add element inet sfo_nfsd draining { 2049 timeout 10s }
+END
+    for _ in $(seq 15); do
+        sleep 0.05
+        grep -qs '^[0-9]* (nfsd[-a-z]*) [RD]' /proc/[0-9]*/stat || break
     done
 }
 
@@ -75,7 +92,9 @@ table inet sfo_nfsd {
 END
     ;;
 change) exported "$2" ;;
+drain) drain ;;
 silence)
+    nft get element inet sfo_nfsd draining '{ 2049 }' >/dev/null 2>&1 || drain || echo "cannot hold back new requests" >&2
     ip -4 rule add priority 2049 ipproto tcp sport 2049 blackhole
     [ ! -e /proc/net/if_inet6 ] || ip -6 rule add priority 2049 ipproto tcp sport 2049 blackhole
     : >"$2/stopping"

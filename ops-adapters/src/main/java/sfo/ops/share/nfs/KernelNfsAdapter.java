@@ -57,7 +57,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     private static final String LOCKS = "locks";
 
     /** The bundled program that ends the grace period. */
-    private static final String RECOVERY = "nfsd-recovery";
+    static final String RECOVERY = "nfsd-recovery";
 
     /** The longest time for which a hung volume may delay a stop. */
     private static final Duration LAST_RECORD = Duration.ofSeconds(1);

@@ -2,8 +2,10 @@ package sfo.ops.share.nfs;
 
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.List;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
@@ -15,8 +17,8 @@ public final class NfsDrain {
 
     private NfsDrain() {}
 
-    /** Makes NFS-Ganesha answer the requests of that kind that it has begun, and begin no others for some seconds. */
-    public static void beforeMove(GroupServers servers, String group, Call call) throws HostException {
+    /** Makes the server answer the requests of that kind that it has begun, and begin no others for some seconds. */
+    public static void beforeMove(Exec exec, GroupServers servers, String group, Call call) throws HostException {
         Server server = servers.server(group, "nfs");
         if (Preload.GANESHA_RECOVERY.isLoadedIn(servers, server)) {
             RunFiles.delete(server.file("drained"));
@@ -25,6 +27,10 @@ public final class NfsDrain {
             while (!Files.exists(server.file("drained")) && !wait.left().isZero()) {
                 RunFiles.pause();
             }
+        } else if (Files.exists(server.file(KernelNfsAdapter.RECOVERY))) {
+            List<String> drain =
+                    List.of("/bin/sh", servers.script("kernel-nfs.sh", server).toString(), "drain");
+            exec.need(call, GroupServers.inside(group, drain), "");
         }
     }
 }

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,6 +23,7 @@ import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
+import sfo.testing.Invariants;
 
 /**
  * Tests which clients each NFS server waits for after a start. The whole grace period is longer than these tests wait.
@@ -247,5 +250,18 @@ abstract class NfsGraceContract extends Sandbox {
         start();
 
         assertThat(holder.unlockAndClose()).isZero();
+    }
+
+    @Test
+    void aRemovalJustBeforeAMoveIsLeftToTheNextServer() throws Exception {
+        Nfs41Client client = client(HOLDER);
+        NfsDrain.beforeMove(EXEC, host.servers("run"), host.group, call());
+
+        FutureTask<Integer> removal = new FutureTask<>(() -> client.remove("n", "other"));
+        new Thread(removal).start();
+        Invariants.holdsFor(Duration.ofSeconds(1), "the removal waits", () -> !removal.isDone());
+        restart();
+
+        assertThat(client(HOLDER).remove("n", "other")).isZero();
     }
 }

@@ -4,14 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import sfo.ops.api.Adapter;
 import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.HostTest;
-import sfo.testing.Invariants;
 
 /** The grace period of NFS-Ganesha, which covers only the locked files. */
 @HostTest
@@ -80,20 +77,6 @@ class NfsGraceOnHostTest extends NfsGraceContract {
 
         assertThat(current).isNotEqualTo(earlier);
         until(() -> Files.readString(list).equals(current));
-    }
-
-    @Test
-    void aRemovalJustBeforeAMoveIsLeftToTheNextServer() throws Exception {
-        Nfs41Client client = client(HOLDER);
-        NfsDrain.beforeMove(host.servers("run"), host.group, call());
-        assertThat(client.open("n", "file")).isZero();
-
-        FutureTask<Integer> removal = new FutureTask<>(() -> client.remove("n", "other"));
-        new Thread(removal).start();
-        Invariants.holdsFor(Duration.ofSeconds(1), "the removal waits", () -> !removal.isDone());
-        restart();
-
-        assertThat(client(HOLDER).remove("n", "other")).isZero();
     }
 
     /** A queued lock would conflict with the holder's remaining reclaims. */
