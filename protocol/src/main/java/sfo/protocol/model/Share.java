@@ -55,4 +55,8 @@ public record Share(
         }
         return protocol == Protocol.SMB ? SmbVariables.fixedParent(path) : path;
     }
+
+    public Share withOptions(Map<String, String> changed) {
+        return new Share(name, protocol, volume, path, readOnly, guest, clients, id, changed);
+    }
 }

@@ -54,15 +54,6 @@ public final class SmbModules {
     private static Share withDefault(Share share, String fileSystem) {
         Map<String, String> options = new TreeMap<>(share.options());
         options.putIfAbsent(PREVIOUS_VERSIONS, fileSystem);
-        return new Share(
-                share.name(),
-                share.protocol(),
-                share.volume(),
-                share.path(),
-                share.readOnly(),
-                share.guest(),
-                share.clients(),
-                share.id(),
-                options);
+        return share.withOptions(options);
     }
 }

@@ -70,16 +70,7 @@ public final class PersistentHandles {
             options.put(ContinuousShares.OPTION, "yes");
             options.put("posix locking", "no");
         }
-        return new Share(
-                share.name(),
-                share.protocol(),
-                share.volume(),
-                share.path(),
-                share.readOnly(),
-                share.guest(),
-                share.clients(),
-                share.id(),
-                options);
+        return share.withOptions(options);
     }
 
     public static List<Path> databases(SmbServer resource) {
