@@ -296,16 +296,25 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         Server server = server(resource);
         boolean begun = Files.exists(server.folder()) || serves(resource, call);
         finishRecords(resource, server, call);
-        servers.stop(server, GRACE, call); // Stop the processes first, or a start script could still start nfsd.
+        if (Files.exists(server.file("stopping")) && serves(resource, call)) {
+            // The kernel waits uninterruptibly for the answers of nfsdcld and rpcbind, so they must outlive it.
+            StatusMonitor.kill(servers, server);
+            stopThreads(server, call);
+        }
+        servers.stop(server, GRACE, call); // Until now, a start script could still start nfsd.
         if (begun && Files.exists(GroupServers.namespace(resource.group()))) {
             // Unpacking the script recreates the server's directory, which stays until nfsd has stopped.
-            List<String> argv = List.of("unshare", "--mount", "/bin/sh", script(server), "stop");
-            exec.need(call, GroupServers.inside(resource.group(), argv), "");
+            stopThreads(server, call);
             if (serves(resource, call)) {
                 throw new HostException("nsenter reported success, but the kernel NFS server of " + resource.group()
                         + " is still running");
             }
             RunFiles.delete(server.folder());
         }
+    }
+
+    private void stopThreads(Server server, Call call) throws HostException {
+        List<String> argv = List.of("unshare", "--mount", "/bin/sh", script(server), "stop");
+        exec.need(call, GroupServers.inside(server.group(), argv), "");
     }
 }
