@@ -74,7 +74,20 @@ final class TaggedProcesses {
             Thread.currentThread().interrupt();
             throw new HostException("interrupted while stopping process " + process.pid(), e);
         } catch (ExecutionException | TimeoutException e) {
-            throw new HostException("cannot stop process " + process.pid() + " of " + what, e);
+            throw new HostException("cannot stop process " + process.pid() + " of " + what + kernelWait(process), e);
+        }
+    }
+
+    /** Names the kernel functions in which the process is blocked, if the kernel tells. */
+    private static String kernelWait(ProcessHandle process) {
+        try {
+            return ", which waits in the kernel at "
+                    + Files.readAllLines(Path.of("/proc/" + process.pid() + "/stack")).stream()
+                            .limit(12)
+                            .map(frame -> frame.replaceAll("^\\S+ |\\+.*", ""))
+                            .toList();
+        } catch (IOException unavailable) {
+            return "";
         }
     }
 
