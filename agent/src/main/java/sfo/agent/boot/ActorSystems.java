@@ -35,7 +35,8 @@ final class ActorSystems implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ActorSystems.class);
     private static final Duration STOP_TIMEOUT = Duration.ofMillis(2500);
     /**
-     * The TCP timeout for a peer's kernel, not its agent. Long enough for a connection to survive a brief link failure.
+     * The TCP timeout of peer connections. It detects a dead host, not a hung agent, and is long enough to survive a
+     * brief link failure.
      */
     private static final Duration PEER_TCP_TIMEOUT = Duration.ofSeconds(20);
 

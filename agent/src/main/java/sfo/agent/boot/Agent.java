@@ -105,7 +105,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
 
     /**
      * Opens the hello port on the storage network. This second path is optional, so a storage network that is down does
-     * not keep it from starting.
+     * not keep the agent from starting.
      */
     private Optional<HelloServer> listenOnStorageNetwork(SSLContext tls) {
         if (settings.mirrorAddress().equals(settings.endpoint().host())) {

@@ -27,7 +27,8 @@ final class Guardian {
                 context.watch(membership);
                 known.accept(membership);
                 parts.forEach(part -> part.start(context, agent));
-                // a peer may have been added after an actor read the settings, but before it could be told
+                // Send the peer list again: a peer may have joined after an actor read the settings, but before it
+                // could receive notifications.
                 agent.tellActorsOfPeers();
                 // Join last, so that the parts' actors exist before peers can send to them.
                 context.watch(context.spawn(GroupJoiner.create(agent), "joiner"));
