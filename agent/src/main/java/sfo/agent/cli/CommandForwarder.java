@@ -43,7 +43,9 @@ public final class CommandForwarder {
     private final Session session;
     private final String appliance;
 
-    /** The arguments and the group file's text. A requested file is sent only if one of them names it. */
+    /**
+     * The command's arguments and the group file's text. The other agent may request only files that are named here.
+     */
     private final List<String> mentions;
 
     private long received;
@@ -60,7 +62,8 @@ public final class CommandForwarder {
     public static int run(
             List<String> arguments, Console console, Supplier<Operations> operations, int uid, String user) {
         Session session = new Session(console, operations, uid, user, Clock.systemUTC());
-        // If the other agent is down or too old, nothing has started there. The command then explains the refusal.
+        // Run the command locally if the other agent is down or too old. That is safe because nothing has started
+        // there, and the local command explains why it is refused.
         return ForwardingRoute.of(arguments, session)
                 .map(appliance -> new CommandForwarder(arguments, session, appliance))
                 .filter(CommandForwarder::register)

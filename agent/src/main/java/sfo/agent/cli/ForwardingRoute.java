@@ -18,8 +18,8 @@ import sfo.protocol.model.GroupDefinition;
 /** Decides which appliance runs a command. */
 final class ForwardingRoute {
     /**
-     * The commands that any member accepts.  Missing here are those that
-     * destroy a group or a volume, that take over a group, or that read the host's own configuration.
+     * The list of commands that are forwarded to the active appliance. It excludes those that destroy a group or a
+     * volume, that take over a group, or that read the host's own configuration.
      */
     static final List<String> FORWARDED = List.of(
             "apply",

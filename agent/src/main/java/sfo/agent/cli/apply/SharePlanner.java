@@ -116,7 +116,10 @@ record SharePlanner(ApplyPlan plan) {
         return read.stream().findFirst();
     }
 
-    /** Puts the clients' own rights into the options. They keep their order, as those of an import do. */
+    /**
+     * Returns the client hosts, and stores any per-client rules in {@code options}. The rules keep their order, as in
+     * an import.
+     */
     private static List<String> hosts(List<String> clients, Map<String, String> options) {
         List<NfsClient> rules = clients.stream().map(NfsClient::parse).toList();
         Optional<String> encoded = NfsExport.encode(rules);

@@ -21,7 +21,7 @@ import sfo.protocol.model.Volume;
 record VolumePlanner(ApplyPlan plan) {
     /** The keys for storage that exists already, which are also the prefixes of its backing. */
     private static final List<String> KINDS = List.of("drbd", "shared", "btrfs", "zfs");
-    /** An engine may round a size by less than this. */
+    /** The tolerance for comparing sizes, because a replication engine may round a volume's size. */
     private static final long ROUNDING = 1 << 20;
 
     private static final Map<String, String> DEFAULTS = Map.of("mode", "sync", "on-link-loss", "solo");

@@ -47,7 +47,7 @@ public abstract class Look extends Subcommand {
                 status.defaultEngine());
     }
 
-    /** The status for output. As JSON, it includes the config backups, which {@link #page} adds to the text. */
+    /** The status to print. Config backups are included only for JSON; {@link #page} adds them to the text output. */
     protected final Views.StatusView shown(@Nullable String group) {
         return json ? status(group).withBackups(backups().orElse(List.of())) : status(group);
     }

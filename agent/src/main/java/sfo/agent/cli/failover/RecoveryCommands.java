@@ -49,7 +49,7 @@ final class RecoveryCommands {
                     : Render.any(body, session().now(), width);
         }
 
-        /** Whether a plan in the answer lists steps to revert. */
+        /** Whether the command's plan is an undo plan, which lists steps to revert. */
         boolean undoes() {
             return false;
         }

@@ -8,7 +8,10 @@ import sfo.protocol.model.Reason;
 
 /** Renders reasons and their remedies, either as part of a report or as the evidence of an error. */
 final class Findings {
-    /** A remedy can contain any shell command, so it is broken only between clauses, and never inside quotes. */
+    /**
+     * Matches the space between two clauses of a remedy. A remedy can contain any shell command, so it is broken only
+     * between clauses, and never inside quotes.
+     */
     private static final Pattern CLAUSE =
             Pattern.compile("(?<=[;,:])(?<!run:) (?!run:)(?=[^\"]*(?:\"[^\"]*\"[^\"]*)*$)");
 
@@ -32,7 +35,10 @@ final class Findings {
         return text.toString();
     }
 
-    /** The summary stays on one line, so that it can be searched for and a command in it can be copied. */
+    /**
+     * Renders an error. The summary stays on one line, so that it can be searched for and a command in it can be
+     * copied.
+     */
     static String error(Answer answer, int width) {
         StringBuilder text = new StringBuilder();
         for (String line : answer.text().lines().toList()) {

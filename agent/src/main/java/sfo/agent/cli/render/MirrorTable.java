@@ -134,7 +134,7 @@ public final class MirrorTable {
         return value.name().toLowerCase(Locale.ROOT);
     }
 
-    /** A volume that is replicated by snapshots has no size of its own. */
+    /** Formats the volume's size. A volume that is replicated by snapshots has no size of its own. */
     static String size(Volume volume) {
         return volume.bySnapshots() ? "pool-sized" : size(volume.bytes());
     }

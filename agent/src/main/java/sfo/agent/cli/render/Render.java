@@ -237,7 +237,10 @@ public final class Render {
         return text.toString();
     }
 
-    /** The title of a step that is being reverted already describes the reversal. */
+    /**
+     * The step's state for display. A revert is shown as running or done, because its title already describes the
+     * reversal.
+     */
     private static String state(Progress step) {
         return switch (step.state()) {
             case "undoing" -> "running";

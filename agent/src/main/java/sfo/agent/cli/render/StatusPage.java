@@ -202,7 +202,10 @@ public record StatusPage(
         return summary + (verbose ? "; " + state : MirrorTable.detail(mirror, false));
     }
 
-    /** A failover needs the active appliance's backup on the standby. A standby knows only the copies that it stores. */
+    /**
+     * Describes the group's config backups. A failover needs the active appliance's backup on the standby, and a
+     * standby knows only the copies that it stores.
+     */
     private String backups(Views.GroupView group) {
         if (backups.isEmpty() || group.claim().isNone()) {
             return "unknown; run: sfo backup list";

@@ -17,7 +17,10 @@ public final class Table {
     private static final int SHORT = 20;
     private static final int HANG = 4;
 
-    /** A suggested command counts as one word, so that it can be copied from a single line. */
+    /**
+     * Matches one word for line wrapping. A suggested command counts as one word, so that it can be copied from a
+     * single line.
+     */
     private static final Pattern WORD =
             Pattern.compile("(?<=^| )((?:on \\S+, )?run: [^;)]*|(?:sfo|apt-get) [a-z][^;)]*?(?=[;)]|[.,] |$))?[^ ]*");
 
