@@ -245,7 +245,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         return () -> System.nanoTime() - nanos < 0;
     }
 
-    /** A probe, a change and a reversal each wait for one that is running, because their steps would conflict. */
+    /** Whether the request must wait for a running probe, repair or change, because their steps would conflict. */
     private boolean waits(SagaState state, SagaRequest order) {
         boolean changes = state.adjusting().isPresent();
         return (order instanceof Look && looking)
@@ -468,7 +468,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         SagaInput input(Map<String, Facts> before, String error);
     }
 
-    /** @param obstacles any of them fails the inspection */
+    /** Inspects the steps' resources. The inspection fails if {@code obstacles} yields any reason. */
     private void inspectAll(List<Step> steps, CompletionStage<List<Reason>> obstacles, Inspected then) {
         Map<String, CompletableFuture<Facts>> facts = new HashMap<>();
         for (Step step : steps) {

@@ -203,7 +203,8 @@ public final class StepRunner implements AutoCloseable {
         if (step.phase() == Phase.OPEN
                 || step.phase() == Phase.SERVICES
                 || step.resource().isProof()) {
-            return revert(saga, step, before); // The address may still be up, and clients must not see the errors (I6).
+            // Do not disconnect volumes yet: the address may still be up, and clients must not see I/O errors (I6).
+            return revert(saga, step, before);
         }
         return blocking(() -> {
                     try {
@@ -234,7 +235,10 @@ public final class StepRunner implements AutoCloseable {
                 });
     }
 
-    /** No health probes run during an operation, so a hung daemon or disk would fail every further attempt. */
+    /**
+     * Kills or disconnects hung daemons and disks, which would otherwise fail every retry. The health probes cannot do
+     * this, because they do not run during an operation.
+     */
     private void freeHungVolumes(String saga, Step step) {
         try {
             host.health().freeHungVolumes(step.resource().group(), Call.of(tag(saga, step), Duration.ofMinutes(1)));
