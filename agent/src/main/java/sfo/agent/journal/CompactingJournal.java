@@ -39,7 +39,7 @@ public final class CompactingJournal extends LeveldbJournal {
         super(config);
     }
 
-    /** Only an edit triggers a compaction, so a step of a failover does not. */
+    /** Writes the events. Only edits of a group count towards a compaction, so failover steps never trigger one. */
     @Override
     public Future<Seq<Try<BoxedUnit>>> asyncWriteMessages(Seq<AtomicWrite> messages) {
         Future<Seq<Try<BoxedUnit>>> written = super.asyncWriteMessages(messages);

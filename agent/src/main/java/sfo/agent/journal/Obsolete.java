@@ -25,7 +25,7 @@ final class Obsolete {
     /** An event, or an earlier placeholder, that covers the ordinals from {@code first} to {@code last}. */
     static final class Span {
         final byte[] key;
-        /** The stored form, without the event. */
+        /** Akka's stored record of the event, without its payload. */
         final PersistentMessage envelope;
 
         final long first;
@@ -53,10 +53,13 @@ final class Obsolete {
     /** The newest definitions that could be removed. */
     private final Deque<Span> definitions = new ArrayDeque<>();
 
-    /** Tracks only the skipped resources, on which a definition has a lasting effect. */
+    /**
+     * The replayed state, used only to track skipped resources. Even a replaced definition can have changed those
+     * permanently.
+     */
     private GroupState group = GroupState.EMPTY;
 
-    /** Plan changes that are obsolete if another one succeeds next. */
+    /** Plan changes that become obsolete if the next plan change succeeds. */
     private final List<Span> changes = new ArrayList<>();
 
     private Optional<Span> intent = Optional.empty();

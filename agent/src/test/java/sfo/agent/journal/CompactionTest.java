@@ -115,7 +115,7 @@ class CompactionTest {
         long ordinal = 0;
         events.add(new GroupEvent.Skipped(++ordinal, List.of("smb:docs", "nfs:home"), Sample.NOON));
         for (int edit = 1; edit <= 300; edit++) {
-            // Removing smb:docs ends its skip for good, although the share returns.
+            // Removing smb:docs clears its skip permanently, even though the share is added again.
             GroupDefinition group =
                     edit == 7 ? Sample.group().withShares(List.of(Sample.nfs("home", 2))) : Sample.group();
             ordinal += gap && edit == 100 ? 2 : 1;
