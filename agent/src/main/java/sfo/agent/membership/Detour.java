@@ -67,7 +67,10 @@ public final class Detour {
         route(appliance).heardAt = System.nanoTime();
     }
 
-    /** Returns whether the message need not be sent through the cluster's transport. */
+    /**
+     * Queues the message for the storage network if the detour is needed. Returns true if the caller can skip the
+     * cluster's transport.
+     */
     public synchronized boolean offer(Settings.Peer peer, PeerMessage message) {
         Route route = route(peer.appliance());
         long now = System.nanoTime();

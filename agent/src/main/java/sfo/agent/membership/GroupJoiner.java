@@ -71,8 +71,8 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
     /** The wait for a peer with a lower name to form the cluster. */
     private static final Duration FORMATION_WAIT = Duration.ofSeconds(5);
     /**
-     * The time for gossip, every 3 s, and a hello to announce a new member. A member still unlisted after that was
-     * downed.
+     * How long a new member may take to appear in a peer's hello; gossip runs every 3 s. A member that is still
+     * unlisted afterwards was downed.
      */
     private static final Duration GOSSIP_WAIT = Duration.ofSeconds(6);
 
@@ -248,7 +248,10 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         return self.lists(peer.uid()) && peer.lists(self.uid());
     }
 
-    /** Two members of one cluster may name it differently, if one joined while the other was about to merge. */
+    /**
+     * Adopts the peer's cluster identity if it is older. Two members of one cluster can have different identities if
+     * one joined while the other was about to merge.
+     */
     private void adoptOlderName(Hello self, Hello peer) {
         if (self.cluster().isPresent()
                 && peer.cluster().isPresent()

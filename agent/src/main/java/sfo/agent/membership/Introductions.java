@@ -63,7 +63,7 @@ public final class Introductions {
         return new PeerEndpoint<>(Introduction.PATH, Introduction.class, this::receive);
     }
 
-    /** A known peer's addresses are never changed. */
+    /** Handles a peer's introduction. The addresses of a known peer are never changed. */
     public synchronized Introduction.Reply receive(String caller, Introduction introduction) {
         if (!caller.equals(introduction.appliance())) {
             return new Introduction.Reply(
