@@ -18,7 +18,7 @@ record AlertFile(Path file) {
 
     record Stored(int version, List<Notice> active) {}
 
-    /** A damaged file only causes its alerts to be sent again. */
+    /** Reads the stored alerts. If the file is damaged, its alerts are simply sent again. */
     List<ActiveAlert> read() {
         if (!Files.exists(file)) {
             return List.of();

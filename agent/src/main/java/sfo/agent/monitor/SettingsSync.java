@@ -130,8 +130,8 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
     }
 
     /**
-     * Exchanges settings with one peer at a time. Each may then request a certificate, for which the issuer starts a
-     * process.
+     * Exchanges settings with one peer at a time, because each peer may then request a certificate, and every request
+     * starts a process on the issuer.
      */
     private List<Outcome> exchange() {
         List<Outcome> outcomes = new ArrayList<>();

@@ -78,7 +78,7 @@ final class WebhookBodies {
                 + "\n```";
     }
 
-    /** A TextRun, unlike a TextBlock, has no Markdown. */
+    /** Builds a card with a TextRun, which unlike a TextBlock does not interpret Markdown. */
     private static Object card(String text) {
         List<?> lines = Stream.of(text.split("\n+", MOST_CARD_LINES))
                 .map(line ->
