@@ -73,7 +73,7 @@ public final class HealthChecks {
         return List.of(HostRules.incomplete(access.self(), why));
     }
 
-    /** Adds the resources that were left offline to the answer of a command that succeeded. */
+    /** Adds findings about offline resources to the answer of a successful command. */
     public CompletionStage<Answer> withOffline(String group, Answer answer) {
         if (answer.exit() != ExitCode.DONE) {
             return completedFuture(answer);

@@ -91,7 +91,8 @@ final class GroupRecovery {
         Call call = Call.within(LIMIT);
         Mirror mirror = part.host().mirror();
         mirror.recover(group.name(), volume, call);
-        // The lowest claim that is accepted, and the same one if the command is repeated.
+        // Reuse the recorded claim: it is the lowest that the volume accepts, and stays the same if the command is
+        // repeated.
         Claim recorded = mirror.state(group.name(), volume, call).claim();
         Claim claim = recorded.isNone() ? new Claim(1, access.self(), "recovery") : recorded;
         Resource.PrimaryVolume primary = new Resource.PrimaryVolume(group.name(), volume, access.self(), claim);

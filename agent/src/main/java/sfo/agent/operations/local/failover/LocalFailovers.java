@@ -93,7 +93,7 @@ public final class LocalFailovers implements FailoverOperations {
                 return submit(undo, by, progress);
             }
             return health.undoObstacles(undo.group(), undo.force()).thenCompose(found -> {
-                // The group's actor decides whether the home is there and idle.
+                // Ignore HOME_SILENT and HOME_BUSY here, because the group's actor checks both.
                 List<Reason> refusing = UndoRules.refusing(found, Optional.empty(), true).stream()
                         .filter(ReasonCode.anyOf(ReasonCode.HOME_SILENT, ReasonCode.HOME_BUSY)
                                 .negate())

@@ -87,7 +87,10 @@ final class MaintenanceRun {
         return group.members().contains(appliance) && group.members().contains(access.self());
     }
 
-    /** The groups that the appliance serves and that this one cannot move. An appliance that is down serves none. */
+    /**
+     * The groups that the target appliance serves but that are unknown here, and so cannot be moved. Empty if that
+     * appliance is down.
+     */
     private CompletionStage<List<String>> servedButUnknown(List<GroupState> groups) {
         List<String> known =
                 groups.stream().map(s -> s.definition().orElseThrow().name()).toList();

@@ -150,7 +150,7 @@ public final class LocalGroups implements GroupOperations {
                         .orElse("");
         Supplier<CompletionStage<Answer>> store = () -> access.change(group, change, done, by);
         if (values.equals(Map.of(GroupSetting.AUTO_FAILOVER, "off"))) {
-            return store.get(); // No missing prerequisite may keep an operator from turning it off.
+            return store.get(); // Skip the prerequisite checks: turning automatic failover off must always be possible.
         }
         return access.ifPossible(group, change, current -> {
             if (nextDrill.isPresent() && !DrillRules.unsupported(current).isEmpty()) {

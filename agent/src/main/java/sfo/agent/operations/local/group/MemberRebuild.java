@@ -111,7 +111,7 @@ final class MemberRebuild {
                         boolean lost = !ReplicaRules.unusable(List.of(volume), known.replicas())
                                         .isEmpty()
                                 || c.backing().containsKey(volume.name());
-                        // The writes may wait for a mirror address that the member no longer has.
+                        // Writes may be blocked because the mirror still connects to the member's previous address.
                         boolean waitsForMember = after.standbyOf(access.self()).equals(c.in())
                                 && known.mirrors().stream()
                                         .anyMatch(mirror -> mirror.volume().equals(volume.name())

@@ -33,7 +33,7 @@ import sfo.protocol.model.Share;
 public final class LocalShares implements ShareOperations {
     private static final Duration JOIN = Duration.ofSeconds(60);
 
-    /** What a change does about the directories of the shares that it adds or alters. */
+    /** How to treat missing directories of added or changed shares. */
     public enum Directories {
         IGNORED,
         REQUIRED,
