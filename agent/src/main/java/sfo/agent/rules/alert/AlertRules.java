@@ -364,8 +364,8 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     }
 
     /**
-     * The operations that have ended since {@code known}, by ID. An undo or move ends the same saga a second time. So
-     * does a reboot or a higher claim, which says nothing about the operation that brought the group here.
+     * The operations that have ended since {@code known}, by ID. An undo or move ends the same saga a second time. A
+     * reboot or a higher claim does too, but is not reported, because it is not a result of the original operation.
      */
     public static List<Notice> ended(Observation seen, Map<String, Instant> known, Instant agentStarted) {
         return seen.operations().stream()
