@@ -95,7 +95,7 @@ public enum GroupSetting {
                 .toList();
     }
 
-    /** Gives a new group the defaults that groups of earlier releases lack, unless a voter runs such a release. */
+    /** Enables NFSv3 locks for a new group if every voter supports them. Groups from earlier releases have them off. */
     public static GroupDefinition forNewGroup(GroupDefinition group, List<SurveyView> voters) {
         return voters.stream().allMatch(voter -> voter.supports(Feature.NFS3_LOCKS))
                 ? group.withServerSettings(group.serverSettings().withNfs3Locks(true))
@@ -120,12 +120,18 @@ public enum GroupSetting {
         return getter.apply(group);
     }
 
-    /** Whether a change depends on the group's volumes or voters. Such a setting is changed alone, and after them. */
+    /**
+     * Whether a change of this setting depends on the group's volumes or voters. It is then applied separately, after
+     * those have changed.
+     */
     public boolean hasPreconditions() {
         return this == AUTO_FAILOVER || this == DRILL;
     }
 
-    /** Whether older groups have another default, which a group file that omits the setting must not change. */
+    /**
+     * Whether the setting keeps its value if a group file omits it. This applies where older groups have a different
+     * default.
+     */
     public boolean isKeptIfOmitted() {
         return this == NFS3_LOCKS;
     }

@@ -53,8 +53,9 @@ public final class TargetRules {
     }
 
     /**
-     * tgt derives a LUN's short NAA identifier from the target ID and the LUN number, and has no setting for it. So the ID
-     * differs from those of all known groups, and is scattered to make a match with another cluster unlikely.
+     * Chooses a target ID. tgt derives a LUN's short NAA identifier from the target ID and the LUN number, and has no
+     * setting for it. So the ID differs from those of all known groups, and is scattered to make a match with another
+     * cluster unlikely.
      */
     static int unusedId(String serial, Stream<GroupDefinition> groups) {
         Set<Integer> used = groups.flatMap(group -> group.targets().stream())
