@@ -149,8 +149,8 @@ public final class GroupRules {
     }
 
     /**
-     * Whether the peer has no diverged writes. If it has some, the group is not resumed without an operator (I4). Those of
-     * a spare do not count once a later owner has served and defined the group without them.
+     * Whether the peer has no diverged writes. If it has some, the group is not resumed without an operator (I4). A
+     * spare's diverged writes are ignored if they predate the claim under which the current definition was made.
      */
     public static boolean hasNothingAlone(GroupDefinition group, Beat beat) {
         return beat.mirrors().stream()
@@ -175,8 +175,9 @@ public final class GroupRules {
     }
 
     /**
-     * The claim after a failed handover. It is above the offer, and above the claim with which the receiver may have
-     * returned it. It is the same each time, because voters may already have granted it.
+     * The claim with which this appliance takes the group back after a failed handover. It outranks both the offered
+     * claim and any claim with which the receiver returned the group. It is deterministic, because voters may already
+     * have granted it.
      *
      * @param saga the saga that made the offer
      */
@@ -186,9 +187,10 @@ public final class GroupRules {
     }
 
     /**
-     * The claim for a failover from a fenced appliance, or in a group with a spare. The failed appliance may have taken back a
-     * handover while it was cut off, and must not outrank its successor when it returns. A successor that mirrors to a spare
-     * has no standalone writes that would keep that appliance from resuming.
+     * Raises the claim for a failover from a fenced appliance, or in a group with a spare. While it was cut off, the
+     * failed appliance may have raised its own claim by taking back a handover ({@link #takenBack}). The new claim must
+     * outrank that one. Standalone writes would also stop the failed appliance from resuming, but a successor that
+     * mirrors to a spare has none.
      *
      * @param next the lowest claim above all known ones, which has the generation of an offer
      */

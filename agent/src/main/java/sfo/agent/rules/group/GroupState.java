@@ -267,7 +267,10 @@ public record GroupState(
                 .orElse("");
     }
 
-    /** Whether no standby can be elected without accepting loss, or the vote is not in use (ADR 0011). */
+    /**
+     * Whether the primary may acknowledge writes without its replica: a majority has recorded the replicas as outdated,
+     * or the replica vote is not in use (ADR 0011).
+     */
     public boolean mayWriteAlone() {
         return replicas.isOutdated() && replicasSettled;
     }

@@ -57,7 +57,10 @@ public final class LeaseRules {
         return sent.size() < others ? OptionalLong.empty() : OptionalLong.of(sent.get(others - 1));
     }
 
-    /** The lease that the active appliance uses. While the settings change, the shorter one satisfies both. */
+    /**
+     * The lease that the active appliance uses. While the lease is being changed, it is the shorter of the old and the
+     * new one.
+     */
     public static Optional<Lease> shortest(GroupDefinition group) {
         return leases(group).min(Comparator.comparingInt(Lease::seconds));
     }
@@ -71,7 +74,10 @@ public final class LeaseRules {
         return group.agreed().stream().flatMap(terms -> terms.lease().stream());
     }
 
-    /** Whether an unconfirmed active appliance stops under both the old and the new settings. */
+    /**
+     * Whether both the old and the new quorum settings have a lease, so that an active appliance stops without
+     * confirmations.
+     */
     public static boolean binds(GroupDefinition group) {
         return group.agreed().stream().allMatch(terms -> terms.lease().isPresent());
     }
@@ -98,7 +104,7 @@ public final class LeaseRules {
                 .orElse(Duration.ZERO);
     }
 
-    /** Whether the claim's owner is known to stop when it is no longer confirmed. */
+    /** Whether the claim's owner is known to be bound by the lease, so that it stops serving without confirmations. */
     public static boolean isBound(GroupState state) {
         return state.leased().equals(state.claim());
     }

@@ -92,7 +92,8 @@ public final class PassedChecks {
     private void surveyed(
             GroupViews.Known known, GroupDefinition group, String self, List<String> subjects, boolean active) {
         List<String> volumes = group.volumes().stream().map(Volume::name).toList();
-        // A standby's assessment reports every replica that is not current; the active appliance only those it knows.
+        // A standby always assesses every replica. The active appliance has done so only if it knows every volume's
+        // mirror state.
         boolean assessed = !active
                 || known.mirrors().stream().map(MirrorState::volume).toList().containsAll(volumes);
         if (!volumes.isEmpty() && assessed) {
