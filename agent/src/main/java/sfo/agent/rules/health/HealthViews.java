@@ -53,7 +53,8 @@ public final class HealthViews {
     }
 
     /**
-     * Omits OTHER faults, which only an owner reports. During a handover, both members consider themselves the owner.
+     * The findings for a standby's faults. OTHER faults are omitted: they apply only to an owner, and during a handover
+     * both members report as the owner.
      */
     public static List<Reason> ofStandby(String standby, Health health) {
         return health.faults().stream()

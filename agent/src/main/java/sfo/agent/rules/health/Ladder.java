@@ -85,7 +85,7 @@ public final class Ladder {
 
     /**
      * Whether the fault is local to one appliance, so that the standby's probes can rule it out there. Any other fault
-     * may recur wherever the group runs, so it never moves the group back to the appliance that it just left.
+     * may recur wherever the group runs, so it must not trigger a move back to the previous appliance.
      */
     public static boolean staysBehind(Fault fault) {
         return Set.of(Fault.Kind.DISK, Fault.Kind.DETACHED, Fault.Kind.MEDIA, Fault.Kind.LINK)
