@@ -66,7 +66,10 @@ record OrderlyStop(
         return context.definition().standbyOf(active).equals(Optional.of(member));
     }
 
-    /** Under the policy BLOCK, writes are meant to wait. */
+    /**
+     * Whether losing the standby would stall this mirror's writes until a timeout. Excludes the BLOCK policy, under
+     * which writes are meant to wait.
+     */
     private boolean wouldStall(MirrorState mirror) {
         return mirror.role() == MirrorState.Role.PRIMARY
                 && (mirror.sync() == MirrorState.Sync.REPLICATING || mirror.sync() == MirrorState.Sync.SYNCING)
@@ -81,7 +84,10 @@ record OrderlyStop(
 
     // The active appliance
 
-    /** The vote takes place while the links still carry the writes. A primary with a failed disk keeps its replica. */
+    /**
+     * Ends the mirror links to a standby that is shutting down. The replica vote runs first, while the links still
+     * carry writes. Does nothing if a local volume has failed, because its replica is still needed.
+     */
     void onHeartbeat(Beat beat) {
         if (!beat.shuttingDown()
                 || !liveness.isFresh(beat)
@@ -105,7 +111,10 @@ record OrderlyStop(
         }
     }
 
-    /** A delayed heartbeat must not end a link that the standby has come to trust since its boot (I4). */
+    /**
+     * Whether the standby's heartbeat refers to the current link, or that link is still resyncing. A delayed heartbeat
+     * from before the standby's reboot must not end a newer link that it relies on (I4).
+     */
     private static boolean isKnownTo(Beat standby, MirrorState primary) {
         return primary.sync() == MirrorState.Sync.SYNCING
                 || standby.mirrors().stream()

@@ -51,9 +51,11 @@ final class SagaOutcomes {
     private static void recordServing(Machines m, String id, SagaState saga) {
         DecisionContext context = m.context;
         SagaEvent.Opened opened = saga.opened().orElseThrow();
-        // A serving saga also reports DONE when an undo did not start. The other appliance is back by then.
+        // A serving saga reports DONE again when an undo fails to start. Do not treat that as a new takeover, because
+        // the other appliance is running again.
         boolean arrived = !context.journal().servingSaga().equals(Optional.of(id));
-        // The saga's own boot is stored, so that a report repeated after a reboot does not count as serving.
+        // Store the boot in which the saga began, not the current one. Otherwise a report repeated after a reboot would
+        // mark the group as served.
         context.store((n, at) -> new GroupEvent.Serving(n, id, opened.boot(), at));
         if (arrived && opened.kind() == SagaEvent.Kind.FAILOVER) {
             context.emit(new MemberEffect.Down(saga.plan().from()));

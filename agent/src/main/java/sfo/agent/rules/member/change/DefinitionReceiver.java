@@ -48,7 +48,8 @@ public final class DefinitionReceiver {
                 store(definition); // This is also how a voter learns that it was removed.
             }
         }
-        // Every voter stores a group before it is claimed. Only one that is being added has never known it.
+        // Every voter stores a group before its first claim. An existing voter that does not know the group has
+        // therefore lost its journal.
         if (!known && definition.electorates().get(0).contains(context.self())) {
             election.abstain(
                     "this appliance had no record of the group, which is active on "
@@ -66,7 +67,10 @@ public final class DefinitionReceiver {
         answer(message, context.journal().version(), notAVoter(definition));
     }
 
-    /** A former active appliance changed the definition while it was cut off. What is served here takes precedence. */
+    /**
+     * Supersedes a definition that a former active appliance made while it was cut off. The definition served here
+     * takes precedence.
+     */
     private void overrule(GroupMessage.Definition other) {
         boolean older = other.definition().generation() <= context.claim().generation();
         if (older && context.operation().isEmpty() && !context.journal().abstains()) {
@@ -75,7 +79,10 @@ public final class DefinitionReceiver {
         }
     }
 
-    /** A new group must be above the version and the claims of a destroyed one with the same name. */
+    /**
+     * Handles the offer of a new group. Its version must exceed the version and claims of any destroyed group with the
+     * same name.
+     */
     private void onOffer(GroupMessage.Definition message) {
         GroupDefinition offer = message.definition();
         boolean stored = context.exists() && offer.equals(context.definition());
@@ -119,7 +126,7 @@ public final class DefinitionReceiver {
                 message.from(), new GroupMessage.DefinitionKept(context.self(), context.group(), version, refusal));
     }
 
-    /** Only the owner of the claim destroys a group, and only the home withdraws its offer. */
+    /** Drops the group if the sender may destroy it: the claim's owner, or the home if the group was never claimed. */
     public void onDestroyed(GroupMessage.Destroyed message) {
         if (!context.exists() || context.journal().servingSaga().isPresent()) {
             return;
@@ -151,7 +158,8 @@ public final class DefinitionReceiver {
         if (claim.appliance().equals(context.self())
                 && !context.claim().outranks(claim)
                 && !claims.isProposing(claim)) {
-            // This appliance won the claim and was removed from the group. No other appliance would return it.
+            // This appliance won the claim but has been removed from the group. It must return the claim, because no
+            // other appliance will.
             String former = context.claim().appliance();
             String to = context.definition().members().contains(former)
                     ? former

@@ -36,7 +36,8 @@ final class OfflineChange {
     boolean isPossible() {
         boolean idle = context.standing() == Standing.UNCONFIRMED
                 || (context.servesNothing() && liveness.state(context.claim().appliance()) == PeerState.DOWN);
-        // With a majority on this version, no change of the voters can be overwritten.
+        // Require a majority with the same definition version, so that this change cannot overwrite an unseen change of
+        // the voters.
         Set<String> agreeing = liveness.selfAnd(beat -> liveness.canVote(beat.from())
                 && beat.definitionVersion() == context.journal().version());
         return idle

@@ -144,7 +144,10 @@ final class QuorumChange {
         }
     }
 
-    /** A longer old lease must expire before the voters wait only for the new one. */
+    /**
+     * How long to wait after the lease was shortened. The old, longer lease must expire before the voters rely on the
+     * new one.
+     */
     private Duration oldLease() {
         Optional<Lease> old = context.definition().former().flatMap(Terms::lease);
         boolean shortened =
@@ -152,7 +155,10 @@ final class QuorumChange {
         return shortened ? LeaseRules.lasts(old.get()) : Duration.ZERO;
     }
 
-    /** The new voters must also have the record of the replicas, or they could elect an outdated one (ADR 0011). */
+    /**
+     * The voters that know of the change. New voters must also have the record of the replicas, or they could elect an
+     * outdated one (ADR 0011).
+     */
     private Set<String> informed() {
         return liveness.selfAnd(
                 beat -> beat.definitionVersion() >= context.journal().version() && vote.isKnownTo(beat));

@@ -63,7 +63,8 @@ final class ResourceChange {
                     .ifPresent(why -> context.store((n, at) -> new GroupEvent.Overridden(n, why, at)));
             operation.finish(Answer.done(request.done()));
         } else if (result.rollbackFailed() && restartsInterface(state)) {
-            health.inspectSoon(); // That restores the interface, and reconcile() then corrects the definition.
+            // The inspection restores the interface, and reconcile() then corrects the definition.
+            health.inspectSoon();
             operation.finish(Answer.of(
                     ExitCode.NEEDS_ATTENTION,
                     "the change failed and clients may be unable to reach the group: " + result.error()
@@ -134,7 +135,10 @@ final class ResourceChange {
         }
     }
 
-    /** A plan can have a MAC address for one failover only, and outdated NICs of other members. Neither is adopted. */
+    /**
+     * The interface as the plan serves it. Keeps the defined MAC address and the other members' NICs, because the plan
+     * may have a one-time MAC address and outdated NICs.
+     */
     private static FailoverInterface served(FailoverInterface defined, Plan plan) {
         return plan.steps().stream()
                 .flatMap(step -> InterfaceRestart.opened(step).stream())

@@ -204,7 +204,7 @@ public final class DecisionContext {
         emit(new MemberEffect.Send(to, message));
     }
 
-    /** Sends nothing while the group is still being created: only its home offers it then. */
+    /** Sends the definition, unless the group is still being created. During creation, only the home distributes it. */
     public void sendDefinition(String to) {
         if (journal.definition().isPresent() && isClaimed()) {
             send(to, new GroupMessage.Definition(self(), group(), definition(), claim()));

@@ -111,7 +111,10 @@ public sealed interface Input {
     /** {@link Moment#stopping} has changed. {@link MemberEffect.ReadyToStop} follows, unless a peer falls silent. */
     record StopRequested() implements Input {}
 
-    /** The kernel has the time of a {@link MemberEffect.PassUntil}. Needed only while a lease is extended. */
+    /**
+     * Confirms that the deadline of a {@link MemberEffect.PassUntil} was written to the kernel. Needed only while a
+     * lease is extended.
+     */
     record LeaseWritten(long nanos) implements Input {}
 
     /** The actor system is stopping. */

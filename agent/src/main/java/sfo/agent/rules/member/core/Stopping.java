@@ -1,9 +1,9 @@
 package sfo.agent.rules.member.core;
 
-/** What is being stopped in order on this appliance. */
+/** The scope of an orderly shutdown of this appliance. */
 public enum Stopping {
     NOTHING,
-    /** The groups keep running, as during an upgrade. */
+    /** Only the agent stops. The groups keep running, as during an upgrade. */
     AGENT,
     /** The operating system shuts down. */
     SYSTEM

@@ -68,8 +68,8 @@ public final class Claims {
     }
 
     /**
-     * Whether the claim is a proposal that this appliance abandoned. One that has lost its journal cannot tell an
-     * abandoned proposal from a claim that it won.
+     * Whether the claim is a proposal that this appliance abandoned. An appliance that has lost its journal cannot tell
+     * an abandoned proposal from a claim that it won.
      */
     private boolean isAbandonedProposal(Claim claim) {
         return claim.appliance().equals(context.self())
@@ -78,7 +78,7 @@ public final class Claims {
                 && !context.claim().isNone();
     }
 
-    /** Supersedes a claim that names this appliance, which never served under it, with one for {@code to}. */
+    /** Gives back a claim that names this appliance but was never used, by storing a higher claim for {@code to}. */
     public void decline(String to, Claim claim, String why) {
         boolean bound = LeaseRules.isBound(context.journal());
         store(returned(to, claim), why);

@@ -107,7 +107,8 @@ public final class AutomaticFailover {
         }
         long silentFrom =
                 lastNewsAt.get() + SILENCE.plus(STAGGER.multipliedBy(rank)).toNanos();
-        // A heartbeat reports the last one that its sender received, so each of these has heard nothing newer.
+        // Each voter's heartbeat relays the last one that it got from the active appliance. A voter heard after
+        // silentFrom therefore confirms the silence.
         Set<String> agreeing = liveness.selfAnd(beat -> !beat.from().equals(active)
                 && context.definition().hasVoter(beat.from())
                 && liveness.canVote(beat.from())
@@ -231,14 +232,15 @@ public final class AutomaticFailover {
                 .isPresent();
     }
 
-    /** Whether maintenance began, or automatic failover was turned off, since this attempt started. */
+    /** Whether maintenance has begun, or automatic failover has been turned off, since this attempt started. */
     boolean isCalledOff(Assessment assessment) {
         return isRunning() && !isEnabled(assessment.group(), assessment.from());
     }
 
     /**
-     * An appliance that is cut off from all voters may still serve clients, until it is fenced or its lease expires. Under
-     * the timing rule, the replica has every acknowledged write only if that happened during the primary's write hold (I4).
+     * Why the failover has taken too long to be lossless. An appliance that is cut off from all voters may still serve
+     * clients, until it is fenced or its lease expires. Under the timing rule, the replica has every acknowledged write
+     * only if that happened during the primary's write hold (I4).
      */
     Optional<Reason> tooLate(Assessment assessment) {
         if (!isRunning() || isDecidedByVote()) {

@@ -146,7 +146,7 @@ public final class FailoverMachine {
 
     private void assess(String from, List<EvidenceView> evidence) {
         preflight.assess(operation.get().requestId(), operation.get().request(), from, evidence);
-        // What the saga inspects ahead of time would be out of date after fencing.
+        // Do not inspect ahead before fencing, because the results would be out of date afterwards.
         if (!options().dryRun() && !mustFence(from)) {
             Claim next = claims.next();
             Duration delay = liveness.state(from) == PeerState.DOWN ? Duration.ZERO : PREPARE_DELAY;
@@ -270,7 +270,10 @@ public final class FailoverMachine {
         return context.me().fenceAgent(appliance).orElseThrow();
     }
 
-    /** No appliance is powered off for a claim that would find no majority. */
+    /**
+     * Fences the failed appliance, but only if enough voters are available for the claim, or the operator has
+     * overridden the vote.
+     */
     private void fence(Assessment assessment) {
         String from = assessment.from();
         Set<String> available = election.availableVoters(assessment.group(), from);
@@ -361,7 +364,8 @@ public final class FailoverMachine {
                     new FailoverState.Voting(state.takeover(), state.ballot().with(answer), state.earliestTimeout());
             operation.enter(counted);
             countVotes(counted);
-            // A voter with an older record catches up from this appliance's heartbeats.
+            // Only a newer replica record can contradict ours. A voter with an older record will update it from our
+            // heartbeats.
             boolean contradicts = answer.replicas()
                     .filter(record -> record.isNewerThan(context.journal().replicas()))
                     .flatMap(record ->
@@ -423,7 +427,8 @@ public final class FailoverMachine {
             // The plan, the voters and the lease are those of the assessed definition.
             abandon(takeover, "the group's definition changed", FailoverRefusals.definitionChanged(assessment));
         } else if (basis(assessment).isPresent() && preflight.isOutdated(assessment.group())) {
-            // The candidate is a voter too, and has stored a record since the checks.
+            // This appliance's own replica record has changed since the pre-flight checks, and now marks the replicas
+            // as outdated.
             abandon(takeover, "the replicas are outdated", outdated(assessment, context.self()));
         } else {
             automatic
@@ -437,7 +442,10 @@ public final class FailoverMachine {
         }
     }
 
-    /** A claim that voters have stored is rolled back. Otherwise they would confirm it, and this appliance would resume. */
+    /**
+     * Abandons the failover, and rolls back a claim that voters have stored. Otherwise they would confirm it, and this
+     * appliance would resume the group.
+     */
     private void abandon(FailoverState.Takeover takeover, String why, Answer answer) {
         if (operation.isIn(FailoverState.Voting.class)) {
             claims.rollBack(takeover.assessment().from(), takeover.claim(), "rollback: " + why);

@@ -149,7 +149,10 @@ public final class Preflight {
                 evidence));
     }
 
-    /** Stores the proof now: after a rollback, a new one would come too late to vouch for the replicas (ADR 0006). */
+    /**
+     * Stores the proof that the peer is down. A retry after a rollback needs it, because a later proof would be too
+     * late to show that the replicas are up to date (ADR 0006).
+     */
     void recordProof(Assessment assessment, Instant probedAt) {
         assessment
                 .dossier()
@@ -191,7 +194,7 @@ public final class Preflight {
         return ReasonCode.PEER_ALIVE.isIn(assessment.reasons()) && lease.hasExpired(elapsed);
     }
 
-    /** The findings without the responses of an appliance that its lease has stopped. */
+    /** The findings without PEER_ALIVE, for an appliance that still responds but whose lease has expired. */
     List<Reason> findingsAfterLease(Assessment assessment, boolean overridden) {
         return findings(assessment, true, overridden).stream()
                 .filter(reason -> !ReasonCode.PEER_ALIVE.isOf(reason))
@@ -208,7 +211,10 @@ public final class Preflight {
         return !VoteRules.vouches(context.journal().replicas(), context.self(), basis(group));
     }
 
-    /** The record replaces the findings from timing, provided that a majority will confirm it (ADR 0011). */
+    /**
+     * Judges the replicas by the stored replica record instead of by timing, provided that a majority will confirm the
+     * record (ADR 0011).
+     */
     private List<Reason> byRecord(Assessment assessment, boolean overridden) {
         GroupDefinition group = assessment.group();
         if (isOutdated(group)) {
@@ -264,7 +270,7 @@ public final class Preflight {
                         liveness.memory().heartbeats());
     }
 
-    /** Checks that did not run prove nothing. */
+    /** The answer if the pre-flight checks could not run. */
     Answer notAssessed(Input.Assessed result) {
         return Answer.refused(
                 "pre-flight checks could not run. No changes were made on this appliance.",
@@ -294,7 +300,7 @@ public final class Preflight {
                         : FailoverRefusals.tooFewVoters(group, available.size(), "are available"));
     }
 
-    /** The findings with remedies that work, if the active appliance has failed. */
+    /** If the active appliance is silent, completes the findings' remedies with every flag that the failover needs. */
     List<Reason> advised(Assessment assessment, List<Reason> findings) {
         return liveness.heartbeat(assessment.from()).isPresent()
                 ? findings
@@ -324,7 +330,10 @@ public final class Preflight {
                         + (context.journal().mayWriteAlone() ? "" : " --override \"REASON\""));
     }
 
-    /** The active appliance reports what it knows of the others, and what would prevent a failover back to itself. */
+    /**
+     * The answer of {@code sfo check}. On the active appliance, it covers the standbys' known state and any obstacle to
+     * a failover back to this appliance.
+     */
     private Answer verdict(Assessment assessment) {
         if (!context.isActive()) {
             boolean fenced = context.me().fenceAgent(assessment.from()).isPresent();

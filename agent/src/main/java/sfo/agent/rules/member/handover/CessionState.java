@@ -7,7 +7,9 @@ public sealed interface CessionState extends Stage {
     /** The saga releases the resources. */
     record Releasing(String to) implements CessionState {}
 
-    /** Nothing is served. The volumes must show that the standby is complete, and a majority must confirm the claim. */
+    /**
+     * Nothing is served. The volumes must show that the standby has every write, and a majority must confirm the claim.
+     */
     record Confirming(String to) implements CessionState {}
 
     /** The standby owns the claim, and is starting the group. */

@@ -120,7 +120,8 @@ public final class HandoverGiver {
                 && liveness.heartbeat(known.appliance())
                         .filter(beat -> beat.serving() && beat.claim().equals(known))
                         .isPresent();
-        // A receiver returns the claim unless it may have served. It cannot resume while this handover is open.
+        // A receiver that keeps the claim may have served, or it would have returned the claim. Commit, because it
+        // cannot resume while this handover is open.
         boolean kept = liveness.heartbeat(receiver)
                 .filter(beat -> liveness.canVote(receiver)
                         && beat.standingBy()
@@ -343,7 +344,7 @@ public final class HandoverGiver {
         return record.claim().equals(context.claim()) && record.names(offer.receiver());
     }
 
-    /** No appliance is powered off for a claim that would find no majority. */
+    /** Whether the receiver may be fenced. That requires enough available voters for a new claim. */
     private boolean mayFence(Offer offer) {
         Set<String> agreeing = liveness.selfAnd(beat -> !beat.from().equals(offer.receiver())
                 && liveness.canVote(beat.from())
@@ -362,15 +363,16 @@ public final class HandoverGiver {
                 && expired.offer().claim().tag().equals(result.requestId())) {
             context.warn("handover of group " + context.group() + ": the fence device of " + result.appliance()
                     + " reported: " + result.detail());
-            // An appliance that still responds shows that the device has powered off a different machine.
+            // Probe again: if the receiver still responds, the device has powered off a different machine.
             state = expired.withFence(result.off() ? Fence.OFF : Fence.FAILED).withDeadline(probe(expired.offer()));
         }
     }
 
     /**
-     * A silent receiver may only be cut off, and a group with a lease or a fence device must survive that. Only a lease
-     * has stopped the receiver by now, and under the timing rule it may have acknowledged writes without its mirror until then. With a
-     * spare, the receiver may also have ended the mirror itself, to move the replica.
+     * Whether the receiver's silence is enough to take the group back. The receiver may only be partitioned, so a group
+     * with a lease or a fence device requires that one of them has stopped it. Under the timing rule, it may have
+     * acknowledged unmirrored writes until then. With a spare, it may also have ended the mirror itself to move the
+     * replica.
      */
     private boolean silenceSuffices(GiverState.Expired expired) {
         GroupDefinition group = context.definition();
@@ -402,7 +404,10 @@ public final class HandoverGiver {
         }
     }
 
-    /** Revoking needs the votes that any claim needs, because a third voter may be confirming the receiver (I1). */
+    /**
+     * Counts a vote to revoke the permit. Revoking needs as many votes as a claim, because a third voter may be
+     * confirming the receiver (I1).
+     */
     private void count(GiverState.Expired expired, String voter) {
         GiverState.Expired counted = expired.withVote(voter);
         state = counted;
@@ -442,7 +447,10 @@ public final class HandoverGiver {
         }
     }
 
-    /** A receiver that lost its journal denies having served, but its volumes still show what it wrote alone (I4). */
+    /**
+     * Handles the receiver's report that it did not use the permit. Its volumes are checked for standalone writes,
+     * because a receiver that lost its journal has forgotten that it served (I4).
+     */
     public void onUnused(String receiver, String why) {
         List<MirrorState> volumes =
                 liveness.heartbeat(receiver).map(Beat::mirrors).orElse(List.of());
@@ -501,7 +509,8 @@ public final class HandoverGiver {
                             saga.opened().orElseThrow().saga()),
                     "taken back");
             if (bound) {
-                lease.bind(); // A voter that waits for the lease knows only the former claim.
+                // Stay bound by the lease: a voter that knows only the former claim may be waiting for it to expire.
+                lease.bind();
             }
         }
     }

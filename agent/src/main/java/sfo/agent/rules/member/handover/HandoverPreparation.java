@@ -127,7 +127,7 @@ public final class HandoverPreparation {
             return;
         }
         OperatorRequest.Planned move = move().orElseThrow();
-        // A failed volume is cut off from its users.
+        // Processes that use a failed volume do not block the move, because that volume will be disconnected.
         List<String> cutOff = health.failedVolumes().stream()
                 .map(volume -> "volume:" + volume)
                 .toList();
@@ -225,7 +225,7 @@ public final class HandoverPreparation {
                 .collect(Collectors.joining("; "));
     }
 
-    /** The operator accepted a loss only for this undo. */
+    /** Refuses the handover, and clears --accept-loss, which applied only to this undo. */
     private void giveUp(String to, String detail, List<Reason> reasons) {
         context.emit(new MemberEffect.AcceptLoss(false));
         refuse(to, detail, reasons);
@@ -282,7 +282,7 @@ public final class HandoverPreparation {
                 move().isPresent()
                         ? MoveRules.mayReceive(to, beat, context.group())
                         : UndoRules.mayReturn(to, beat, context.group()));
-        // A group with an outage has no service to lose.
+        // Skip the majority check if the group already has an outage, because the handover cannot make that worse.
         if (beat.isPresent() && health.faults().stream().noneMatch(Fault::isOutage)) {
             VoterRules.againstHandover(context.journal(), context.self(), liveness.heartbeats())
                     .ifPresent(reasons::add);

@@ -91,7 +91,7 @@ public final class HandoverReceiver {
         } else if (validUntil.isPresent() && !context.isPast(validUntil.get()) && canAccept(permit.claim())) {
             return Optional.of(start(permit, validUntil.get()));
         } else if (hasServedBeforeReboot(permit.claim())) {
-            // The voters confirm no resume while the giver still waits for this report.
+            // Report that the permit was used. Until the giver learns that, the voters will not confirm a resume here.
             context.send(permit.from(), new GroupMessage.Opened(context.self(), context.group(), permit.claim()));
         } else {
             refuse(

@@ -355,7 +355,8 @@ public final class HealthMachine {
             return Optional.empty();
         }
         boolean isStandby = group.standbyOf(context.self()).equals(Optional.of(standby.from()));
-        // A volume that has recorded a handover offer would refuse a ceded claim of the same generation.
+        // A volume may have recorded a higher generation from an earlier handover offer. It would then reject the ceded
+        // claim, which has that same generation.
         if (!isStandby || replicas.highestGeneration() > context.claim().generation()) {
             return Optional.of(CessionRules.behind(
                     context.group(), group.mirroredVolumes().get(0).name(), standby.from()));

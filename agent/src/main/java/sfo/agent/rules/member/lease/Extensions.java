@@ -200,7 +200,7 @@ public final class Extensions {
                 .max(Comparator.comparing(this::left));
     }
 
-    /** How long this voter must not help the appliance to serve. */
+    /** How long this voter must wait, because of extended leases, before it votes for or confirms the appliance. */
     public Duration delay(String appliance) {
         return longestAgainst(appliance).map(this::left).orElse(Duration.ZERO);
     }

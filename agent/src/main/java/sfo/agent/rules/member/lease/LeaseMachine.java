@@ -80,7 +80,9 @@ public final class LeaseMachine {
         OptionalLong confirmedAt = confirmedAt();
         if (confirmedAt.isPresent()) {
             if (!extensions.mayBeInEffect()) {
-                bind(); // An unbound appliance has extended its lease without the voters.
+                // Not while an extension may be in effect: an unbound appliance extends its lease without the voters'
+                // consent.
+                bind();
             }
             permitUntil(context.now().nanos());
             extendFrom(confirmedAt.getAsLong());
@@ -90,7 +92,10 @@ public final class LeaseMachine {
         extensions.grantedUntil(state() == LeaseState.UNBOUND).ifPresent(this::extendTo);
     }
 
-    /** Asks for a lease that outlasts a restart of the agent. The voters must not be changing. */
+    /**
+     * Asks for a lease that outlasts a restart of the agent. Does nothing during an operation or a change of the
+     * voters.
+     */
     public void requestExtension() {
         if ((state() == LeaseState.BOUND || state() == LeaseState.UNBOUND)
                 && context.isActive()
@@ -237,7 +242,7 @@ public final class LeaseMachine {
         onActiveHeard(LeaseMemory.UNKNOWN);
     }
 
-    /** The appliance serves nothing any more, so its lease does not matter. */
+    /** Stops waiting for the lease of an appliance that has released the group. */
     public void onReleased(String appliance) {
         changeHeard(heard -> heard.remove(appliance));
     }

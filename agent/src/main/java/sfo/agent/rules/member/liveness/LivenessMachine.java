@@ -97,7 +97,10 @@ public final class LivenessMachine {
         }
     }
 
-    /** The marks of one run of an agent share a prefix and end with an increasing number. */
+    /**
+     * Whether {@code mark} is the later one. Marks from one run of an agent share a prefix and end with an increasing
+     * number.
+     */
     private static boolean isLater(String mark, String than) {
         return !mark.startsWith(run(than))
                 || mark.length() > than.length()
@@ -163,7 +166,10 @@ public final class LivenessMachine {
         }
     }
 
-    /** A member watches only the active appliance. A witness has no replica that a proof could vouch for. */
+    /**
+     * Whether to probe this peer when it falls silent. Only the claim's owner is probed, and not by a witness: the
+     * proof serves to show that a local replica is up to date.
+     */
     private boolean isWatched(String peer) {
         return context.exists()
                 && !context.isWitness()
@@ -175,7 +181,7 @@ public final class LivenessMachine {
     public void onProbed(Input.Probed probe, boolean comparable) {
         String peer = probe.appliance();
         boolean proves = switch (state(peer)) {
-            case DOWN -> false; // The earliest proof is the one that vouches for the replicas.
+            case DOWN -> false; // Keep the earliest proof, which shows that the replicas are up to date.
             case SILENT, RESPONDING ->
                 probe.dead()
                         && comparable

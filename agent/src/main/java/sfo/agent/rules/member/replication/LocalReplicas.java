@@ -70,7 +70,8 @@ public final class LocalReplicas {
      * Whether a proof that the active appliance is down can be used. Under the replica vote, its time does not matter.
      */
     public boolean isProofUsable(Instant probedAt) {
-        // The primary does not pause before it continues without a standby that is shutting down.
+        // Under the timing rule, the proof is unusable during our own shutdown, because the primary then continues
+        // standalone without a pause.
         return context.journal().replicas().enforced()
                 || (areLossTimesTrustworthy(probedAt) && !context.now().isShuttingDown());
     }
@@ -103,7 +104,7 @@ public final class LocalReplicas {
         }
     }
 
-    /** Stops the mirrors whose end every other member knows of. A silent member is not waited for long. */
+    /** Stops each pending mirror once all other members have acknowledged the announcement, or after a timeout. */
     public void stopAnnounced() {
         List<ReplicaMemory.Stopping> waiting = new ArrayList<>();
         for (ReplicaMemory.Stopping stopping : memory.stopping()) {

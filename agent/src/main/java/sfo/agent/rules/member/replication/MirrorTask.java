@@ -50,7 +50,8 @@ public sealed interface MirrorTask {
             if (state.sync() != Sync.SOLO || request.acceptLoss()) {
                 return Optional.empty();
             }
-            // Held writes that no client learned of stop counting when a superseded primary has stepped down.
+            // Do not report diverged writes while this side is still primary. Unacknowledged held writes are
+            // disregarded once it has stepped down.
             return state.role() == MirrorState.Role.PRIMARY
                     ? Optional.of("it has not released the volume yet")
                     : Optional.of("the replica has writes since "

@@ -102,7 +102,8 @@ public final class ReplicaVote {
                     if (heard.claim().equals(context.claim())) {
                         store(heard, !heard.enforced() && !context.ownsClaim());
                     } else if (context.ownsClaim() && context.claim().outranks(heard.claim())) {
-                        store(heard.outdated(), !heard.enforced()); // Other voters may still name a standby.
+                        // Other voters' records may still name a standby as up to date.
+                        store(heard.outdated(), !heard.enforced());
                     }
                 });
         settle();
@@ -172,12 +173,16 @@ public final class ReplicaVote {
         if (held && ((isOwn() && record().names(standby)) || confirms(standby, primaries))) {
             issue(standby, true);
         } else if (!held || !record().names(context.self())) {
-            // A receiver whose links hold writes issues nothing yet, so that its giver can still take the group back.
+            // Skipped on the receiver of a handover while its links hold writes, so that the giver can still take the
+            // group back.
             issue("", enforced);
         }
     }
 
-    /** Every voter must have announced that it stores records. One that falls silent later changes nothing. */
+    /**
+     * Whether to use the replica vote. It starts once every voter has reported support for it, and continues if a voter
+     * later falls silent.
+     */
     private boolean shouldEnforce() {
         boolean able = VoteRules.against(context.definition()).isEmpty()
                 && replicas.replicated().allMatch(mirror -> mirror.hold().isPresent())
@@ -191,7 +196,10 @@ public final class ReplicaVote {
         return primary.has(Hold.ON) && !memory.releasing().contains(primary.link());
     }
 
-    /** The standby must hold writes too when it receives the group, because the giver may then take it back. */
+    /**
+     * Whether the standby reports every replica as up to date and ready to hold writes. It needs the hold after a
+     * handover, because the giver may take the group back.
+     */
     private boolean confirms(String standby, List<MirrorState> primaries) {
         List<MirrorState> reported =
                 liveness.heartbeat(standby).map(Beat::mirrors).orElse(List.of());
@@ -208,7 +216,7 @@ public final class ReplicaVote {
         }
     }
 
-    /** Outdates the replicas, and never names the standby again on these links. */
+    /** Marks the replicas as outdated, and prevents these links from ever being recorded as up to date again. */
     public void giveUp(List<MirrorState> primaries) {
         memory = new VoteMemory(
                 Stream.concat(memory.releasing().stream(), primaries.stream().map(MirrorState::link))
@@ -235,7 +243,7 @@ public final class ReplicaVote {
     private void issue(String standby, boolean enforced) {
         boolean issued = isOwn() && record().names(standby) && record().enforced() == enforced;
         if (!issued && context.now().storable() && !context.journal().abstains()) {
-            // The voters must learn of the rule before a primary relies on it.
+            // A switch between the timing rule and the vote is not settled until the voters have stored it.
             store(next(standby, enforced), standby.isEmpty() && mayWriteAlone() && enforced == record().enforced());
         }
     }
@@ -263,7 +271,7 @@ public final class ReplicaVote {
         }
     }
 
-    /** Ends the links that can never be recorded as current. The resync that follows makes them again. */
+    /** Ends the links that can never be recorded as current. The following resync creates new links. */
     public void onTick() {
         // The links to a standby that is shutting down end together instead.
         boolean leaving = liveness.heartbeats().stream().anyMatch(Beat::shuttingDown);
@@ -277,7 +285,10 @@ public final class ReplicaVote {
 
     // A former owner
 
-    /** No majority will answer any more, and a file system with held writes cannot be unmounted. */
+    /**
+     * Releases the held writes of a superseded owner after a delay. No majority will release them now, and a file
+     * system with held writes cannot be unmounted.
+     */
     private void abandonHeldWrites() {
         if (memory.superseded().isEmpty() && isHolding()) {
             var restarted = new VoteMemory.Superseded(context.deadline(Timings.WRITE_HOLD), false);

@@ -143,7 +143,7 @@ public final class ReplicationMachine {
                 assignment.isPresent() && !assignment.map(Assignment::claim).equals(next.map(Assignment::claim));
         assignment = next;
         if (!isActive() || newClaim) {
-            lossAccepted = false; // The consent was for one undo.
+            lossAccepted = false; // --accept-loss applies to one undo only.
         }
         // A standby is armed too, so that its link holds writes from the start when it receives the group.
         next.filter(known -> !known.replicas().isNone())
@@ -305,7 +305,7 @@ public final class ReplicationMachine {
             if (task instanceof MirrorTask.Connect
                     && task.volume().onLinkLoss() == Volume.LinkLoss.BLOCK
                     && isActive()) {
-                // A replica that has missed the end of its link keeps offering that link.
+                // Announce the end of the link again, because a replica that missed it keeps offering the old link.
                 mirrors().stream()
                         .filter(it -> it.volume().equals(task.volume().name()) && isStandalone(it))
                         .forEach(this::sendWentSolo);

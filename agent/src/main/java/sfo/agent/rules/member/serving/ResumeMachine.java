@@ -187,7 +187,9 @@ public final class ResumeMachine {
         }
         vote.outdate();
         if (!vote.mayWriteAlone()) {
-            return; // The heartbeats that acknowledge the record confirm the claim again.
+            // Wait for the voters to store the record. Their next heartbeats confirm the claim and call this method
+            // again.
+            return;
         }
         long recorded = replicas.highestGeneration();
         long offered =
@@ -349,7 +351,10 @@ public final class ResumeMachine {
         }
     }
 
-    /** A resume opens the volumes without their replicas, so it waits as a running primary would (ADR 0009). */
+    /**
+     * Whether the write hold is still running. A resume serves the volumes without their replicas, so it must wait as
+     * long as a running primary would (ADR 0009).
+     */
     private boolean isHeld() {
         return !writeHold().isZero()
                 && !context.isPast(memory.idleSince() + writeHold().toNanos());

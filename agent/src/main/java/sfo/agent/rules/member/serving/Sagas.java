@@ -104,7 +104,8 @@ public final class Sagas {
     }
 
     /**
-     * Opens a saga that serves the group again. No other appliance would, so a router that is down does not stop it.
+     * Opens a saga that serves the group again. It proceeds even if the gateway is down, because no other appliance
+     * would serve the group instead.
      *
      * @param suspect the volumes whose file systems are checked first
      */
@@ -126,7 +127,10 @@ public final class Sagas {
                 OptionalLong.empty()));
     }
 
-    /** A group that is down has no health probes to name the damaged volume, so --accept-loss then checks them all. */
+    /**
+     * Adds file system checks for the suspect volumes. If there are none, --accept-loss checks all volumes, because a
+     * stopped group has no health probes to identify the damaged one.
+     */
     private Plan withChecks(Plan plan, List<String> suspect) {
         boolean acceptLoss = context.operation()
                 .request(OperatorRequest.Resume.class)

@@ -234,7 +234,10 @@ class LeaseMachineTest {
         assertThat(after(state, late).claim()).isEqualTo(Sample.claim(2, "c"));
     }
 
-    /** Of five members, c has just confirmed a. Member d has not, votes for b, and reports that before b asks c. */
+    /**
+     * Five members: c has just renewed a's lease, and d has not. So d votes for b, and c learns b's claim from d before
+     * b asks c for its vote.
+     */
     @Test
     void withholdsVoteForRelayedClaimUntilLeaseExpires() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e").withLease(Optional.of(new Lease(5)));
