@@ -40,7 +40,7 @@ public final class ClientRules {
         return share.protocol() == Share.Protocol.NFS && share.volume().equals(volume.name()) && !share.readOnly();
     }
 
-    /** Open files and locks are normal, so only a planned interruption mentions them. */
+    /** Whether the finding is shown only before a planned handover. Open files and locks are normal at other times. */
     public static boolean isOnlyForHandover(Reason finding) {
         return ReasonCode.SMB_FILES_OPEN.isOf(finding) || ReasonCode.NFS_GRACE_EXPECTED.isOf(finding);
     }

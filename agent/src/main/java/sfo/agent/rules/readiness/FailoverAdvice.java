@@ -57,7 +57,10 @@ public final class FailoverAdvice {
                 .toList();
     }
 
-    /** These findings also occur while the active appliance is running, so their own remedies name no failover. */
+    /**
+     * Appends the failover command to the remedies of NO_BACKUP and FENCE_SILENT. They do not suggest one themselves,
+     * because they also occur while the active appliance is running.
+     */
     private static String remedy(Reason reason, String command) {
         if (ReasonCode.NO_BACKUP.isOf(reason)) {
             return reason.mend()

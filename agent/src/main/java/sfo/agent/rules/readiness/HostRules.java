@@ -57,7 +57,10 @@ public final class HostRules {
         return Optional.of(ReasonCode.NIC_UNUSABLE.blocks(text, remedy));
     }
 
-    /** A failover interface inherits the MTU of its NIC, so clients would see it change. */
+    /**
+     * Reports differing MTUs among the members' NICs. A failover interface inherits the MTU of its NIC, so clients
+     * would see it change.
+     */
     public static List<Reason> mtus(GroupDefinition group, List<SurveyView> surveys) {
         List<Reason> found = new ArrayList<>();
         for (FailoverInterface slot : group.interfaces()) {

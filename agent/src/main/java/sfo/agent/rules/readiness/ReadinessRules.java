@@ -128,7 +128,8 @@ public final class ReadinessRules {
         if (!in.group().replicas().isEmpty()
                 && ofAnother
                 && List.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN).contains(state.sync())) {
-            return List.of(behindPrimary(in, volume, state)); // The replica predates the active appliance.
+            // The replica dates from before the active appliance took over.
+            return List.of(behindPrimary(in, volume, state));
         }
         if (state.sync() == Sync.INCONSISTENT && state.otherCopies().older()) {
             return List.of(ReasonCode.MIRROR_BEHIND.lossy(

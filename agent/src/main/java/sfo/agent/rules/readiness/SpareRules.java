@@ -95,7 +95,7 @@ public final class SpareRules {
                         .toList();
     }
 
-    /** A finding about another member, as the active appliance reports it. */
+    /** Downgrades a finding about a spare to a warning. */
     public static Reason weighed(GroupDefinition group, String member, Reason reason) {
         return group.isSpare(member) ? reason.withWeight(Weight.WARNS) : reason;
     }

@@ -72,8 +72,8 @@ public final class UndoRules {
     }
 
     /**
-     * An agent that has not joined the cluster may restart its actors to do so, which would abort a hand-over. While a third
-     * member is unreachable nobody can finish joining, so that is not awaited.
+     * Why the handover must wait for an agent to join the cluster: joining may restart its actors, which would abort
+     * the handover. This does not apply while a third member is unreachable, because no agent can finish joining then.
      */
     public static Optional<Reason> stillJoining(String home, List<Views.MemberView> members) {
         boolean settled = members.stream()

@@ -39,7 +39,10 @@ public final class VoteRules {
         return record.enforced() && against(group).isEmpty();
     }
 
-    /** Whether no DRBD primary of the group can write alone unknown to the voters. DRBD has no timed hold. */
+    /**
+     * Whether DRBD is prevented from writing standalone without the voters' knowledge. DRBD has no timed write hold, so
+     * this needs the replica vote, or a group without DRBD volumes.
+     */
     public static boolean restrainsDrbd(GroupDefinition group, ReplicaRecord record) {
         return decides(group, record)
                 || group.volumes().stream().allMatch(volume -> volume.drbd().isEmpty());
@@ -51,7 +54,8 @@ public final class VoteRules {
                 || switch (basis) {
                     case TIMING -> !record.enforced();
                     case RECORD -> false;
-                    // The receiver has stored nothing here, so it has no majority that includes this voter.
+                    // This voter has no record from the receiver, so it was not part of any majority that let the
+                    // receiver write alone.
                     case HANDOVER -> record.claim().appliance().equals(candidate);
                 };
     }
