@@ -71,7 +71,10 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
         return old.equals(now);
     }
 
-    /** A mirror that a handover started runs as long as its volume is served, so neither a change nor its rollback touches it. */
+    /**
+     * Whether the resource is the mirror of a volume that the plan still serves. Such a mirror was started by a
+     * handover, and must survive a change and its rollback.
+     */
     private static boolean isMirrorOf(Resource resource, Plan to) {
         return resource instanceof MirroredVolume mirror
                 && to.steps().stream()
@@ -81,7 +84,10 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
                                         .equals(mirror.volume().name()));
     }
 
-    /** A change of another member's NIC must not interrupt clients. */
+    /**
+     * Compares two interfaces for this appliance only, so that a change of another member's NIC does not interrupt
+     * clients.
+     */
     private static boolean isSameOn(String appliance, FailoverInterface was, FailoverInterface is) {
         return was.on(is.nics()).equals(is)
                 && Objects.equals(was.nics().get(appliance), is.nics().get(appliance));

@@ -196,7 +196,7 @@ public record SagaState(
         } else if (event instanceof SagaEvent.HandOverEnded e) {
             return next.handing(undo, permitted, Optional.of(e), ended);
         } else if (event instanceof SagaEvent.UndoGivenUp e) {
-            // No other appliance would serve the group, so a router that is down does not stop it.
+            // Proceed even if the gateway is down, because no other appliance would serve the group instead.
             return next.adjust(
                             PlanVariants.withFallback(plan(), Resource.RaisedInterface.Fallback.CARRIER),
                             before,

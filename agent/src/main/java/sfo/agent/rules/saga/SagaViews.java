@@ -95,7 +95,10 @@ public final class SagaViews {
                 .toList();
     }
 
-    /** A failure to revert a step must not read like a failure of the step itself. */
+    /**
+     * The step's title. A failed revert gets a different one, so that it does not read like a failure of the step
+     * itself.
+     */
     private static String title(SagaState state, Step step) {
         boolean revertFailed =
                 state.mark(step) == SagaState.Mark.FAILED && state.attempts().getOrDefault(step.id(), 0) > 0;

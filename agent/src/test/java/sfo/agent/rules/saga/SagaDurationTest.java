@@ -15,7 +15,7 @@ import sfo.protocol.events.SagaEvent;
 import sfo.protocol.events.SagaEvent.Outcome;
 import sfo.protocol.json.Json;
 
-/** An undo continues the failover's saga. The time in which the group was served belongs to neither. */
+/** An undo continues the failover's saga. The time between them must not count towards either duration. */
 class SagaDurationTest {
     private static final Instant NEXT_DAY = NOON.plus(Duration.ofDays(1));
     private static final SagaState RUNNING = checkpointed(opened(SagaEvent.Kind.FAILOVER, step("one")));
