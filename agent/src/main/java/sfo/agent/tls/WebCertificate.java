@@ -78,7 +78,8 @@ public final class WebCertificate {
             generator.initialize(BITS);
             KeyPair pair = generator.generateKeyPair();
             byte[] certificate = issuer.sign(pair.getPublic()).own().getEncoded();
-            // After a crash in between, a missing certificate is obtained again; a mismatched one would not be.
+            // Delete the certificate first. After a crash, a missing certificate is requested again, but one that does
+            // not match the key is not.
             Durable.delete(files.certificate());
             SecretFile.write(files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
             SecretFile.write(files.certificate(), pem("CERTIFICATE", certificate));
