@@ -103,7 +103,10 @@ public final class Actions {
                 with(action.arguments(), "--dry-run"), operations, operator, action.columns(), Optional.of(PLAN_LIMIT));
     }
 
-    /** The hash also covers where each group is active, so a confirmation cannot be used again after it has moved. */
+    /**
+     * Builds the plan and its hash. The hash includes every group's claim, so a confirmation becomes invalid when a
+     * group moves.
+     */
     private Plan plan(Action action, CapturedCommand rehearsal) {
         Answer answer = rehearsal.answer();
         String hash = "";

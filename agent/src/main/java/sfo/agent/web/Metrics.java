@@ -211,7 +211,10 @@ final class Metrics {
         }
     }
 
-    /** An undo or move is the last word of the kind. It has succeeded when the saga that it continues is undone. */
+    /**
+     * Records an operation's metrics. For a kind such as "failover, undo", the label is the last word. An undo or move
+     * has succeeded if its saga ended as UNDONE.
+     */
     private void operation(Views.SagaView saga) {
         saga.duration().ifPresent(duration -> {
             String kind = saga.kind().substring(saga.kind().lastIndexOf(' ') + 1);

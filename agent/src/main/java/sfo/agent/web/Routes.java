@@ -101,7 +101,7 @@ public record Routes(
         if (output.out().isBlank()) {
             return Response.text(503, output.err().strip());
         }
-        // A check that finds an obstacle is still an answer.
+        // A refusal is a valid result of a check, so it also gets status 200.
         boolean answered = output.exit() == ExitCode.DONE.code() || output.exit() == ExitCode.REFUSED.code();
         int status = answered ? 200 : output.exit() == ExitCode.USAGE.code() ? 404 : 503;
         return new Response(status, Response.JSON, output.out().getBytes(StandardCharsets.UTF_8));
