@@ -315,9 +315,9 @@ public final class Section {
                         : new Problem(file.toString(), line(), where + "entry", "invalid", message));
     }
 
-    /** Whether a value in this object has had a problem. */
+    /** Whether a problem has been recorded for this object. */
     public boolean isFaulty() {
-        // The problems of one object are noted one after another.
+        // An object's problems are recorded consecutively, so checking the last one is enough.
         return !problems.isEmpty() && problems.get(problems.size() - 1).key().startsWith(at);
     }
 
