@@ -24,7 +24,7 @@ import sfo.protocol.model.ReasonCode;
 final class Advice {
     private Advice() {}
 
-    /** The request that the status suggests now, after a trial whose decisions are discarded. */
+    /** Returns the request that the status suggests, after checking in a dry run that it would not be refused. */
     static Optional<OperatorRequest> checked(Rules rules, Member me, GroupState state, Memory memory, Moment now) {
         String command = Optional.ofNullable(
                         MemberStatus.health(me, state, memory, now).get(me.self()))
@@ -68,7 +68,7 @@ final class Advice {
         }
         Decision check =
                 trial.apply(new Input.Assessed("trial", new OperatorRequest.Check(), assessed.assessment(), ""));
-        // A lease that has expired during the probes counts only for the next failover.
+        // Tolerate PEER_ALIVE: a lease that expired during the probes counts only for the next failover.
         if (answers(check).anyMatch(answer -> answer.exit() == ExitCode.DONE)
                 && !(ReasonCode.PEER_ALIVE.isIn(refusal.get().reasons())
                         && LeaseRules.binds(assessed.assessment().orElseThrow().group()))) {

@@ -21,8 +21,8 @@ import sfo.protocol.plan.Step;
 final class Drills {
     private static final String NAME = "drill";
     /**
-     * A drill is due every minute. A clock that was set back before the schedule began can add five minutes until it reaches
-     * that time, and one more until the first drill after it. The rest allows for the timer.
+     * The longest allowed gap between drills, in milliseconds. It covers the one-minute schedule, a clock set back by
+     * up to five minutes, one more minute until the next drill, and the timer's delay.
      */
     private static final long OVERDUE = 430_000;
 

@@ -240,8 +240,8 @@ final class Group {
     }
 
     /**
-     * I4 exempts the writes that a partitioned appliance acknowledges alone, until its peer has reason to doubt its death.
-     * That holds only for a manual failover in a group without the replica vote.
+     * Whether this appliance's standalone writes are exempt from I4, because a partition makes it look dead to its
+     * peer. The exemption applies only to manual failovers without the replica vote.
      */
     private boolean isExemptFromI4(Participant participant) {
         return !world.automatic
@@ -265,7 +265,7 @@ final class Group {
                 voter != participant && voter != by && voter.hearsSteadily(participant) && by.hearsSteadily(voter));
     }
 
-    /** Whether too many others hear {@code holder} for {@code claimant} to have a majority. */
+    /** Whether {@code claimant} cannot win a majority, because too many voters still hear {@code holder}. */
     boolean isOutvoted(Participant claimant, Participant holder) {
         long free = voters().filter(voter -> voter == claimant || (voter != holder && !voter.hearsSteadily(holder)))
                 .count();

@@ -86,7 +86,7 @@ final class GuidedRecovery {
     private void follow(Command command) {
         Participant on = command.on();
         if (on.waits().equals(Optional.of(WaitReason.FAILED_ROLLBACK))) {
-            on.node.powerCut(); // The advice begins with a reboot.
+            on.node.powerCut(); // The remedy for a failed rollback starts with a reboot.
             on.node.powerOn();
             administrator.pause(SETTLE);
         }

@@ -59,7 +59,7 @@ final class Host {
 
     private boolean mounted;
     private int boot;
-    /** Counts the agents. A command can outlive its agent, but the next one does not receive its result. */
+    /** The number of the current agent process. A command can outlive its agent, and its result is then discarded. */
     private int agent;
 
     Host(Participant participant) {

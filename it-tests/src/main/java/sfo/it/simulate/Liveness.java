@@ -77,8 +77,8 @@ final class Liveness {
     }
 
     /**
-     * Counts the clocks that are an hour ahead. After an operator's move, each can once mistake the last handover for
-     * an old one.
+     * Counts the clocks that are an hour ahead. After an operator's move, each such appliance may allow one extra
+     * handover, because the last one looks an hour old to it.
      */
     private static long clocksAhead(Group group) {
         Instant earliest = group.participants()

@@ -29,10 +29,10 @@ final class Node {
 
     boolean power;
     boolean frozen;
-    /** Whether it stays off until the administrator has repaired it. */
+    /** Whether the appliance stays off until the administrator has repaired it. */
     boolean outOfOrder;
 
-    /** Whether its agent knows nothing of orderly stops. */
+    /** Whether the agent is of an older release, without support for orderly stops. */
     boolean older;
 
     Stopping stopping = Stopping.NOTHING;
@@ -50,7 +50,7 @@ final class Node {
     private boolean agent;
     private int run;
 
-    /** Whether it was told to start while it was still stopping. */
+    /** Whether the agent was told to start while it was still stopping. */
     private boolean startsAfterStop;
 
     /** Each peer's last response other than a group heartbeat. */

@@ -11,7 +11,7 @@ final class OrderlyStops {
     /** How long a stopping agent waits for its peers, in milliseconds. */
     static final long LIMIT = 5_000;
 
-    /** The stops in this first part meet a healthy group. */
+    /** The length of the schedule's first part, in which the group is healthy when an agent stops. */
     private static final int PRELUDE = 90_000;
 
     private OrderlyStops() {}

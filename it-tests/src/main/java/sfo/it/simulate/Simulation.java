@@ -84,7 +84,7 @@ final class Simulation {
                         schedule.actions(),
                         World.appliances(base, schedule.members()),
                         World.isAutomatic(base));
-        // The administrator's part begins at any point of the schedule.
+        // With an administrator, cut the schedule at a random point, where the administrator takes over.
         int played = !World.hasAdministrator(seed)
                 ? actions.size()
                 : 1 + new SplittableRandom(~seed).nextInt(actions.size());
@@ -136,7 +136,7 @@ final class Simulation {
         return new Schedule(members, groups > 1 ? Action.acrossGroups(random, extended, groups) : extended);
     }
 
-    /** Replaces the operator's judgement calls with moves, so that no lost write is excused. */
+    /** A schedule with health faults. Commands that could excuse a lost write are replaced by moves. */
     private static Schedule withHealthFaults(long seed, Random random) {
         int members = World.hasWitness(seed) || !World.isAutomatic(seed) ? 2 : 3;
         int nodes = World.appliances(seed, members);

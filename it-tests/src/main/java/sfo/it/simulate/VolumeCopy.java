@@ -27,7 +27,7 @@ final class VolumeCopy {
     String export = "";
     /** On a primary, the export to which it has connected, until the resync starts. */
     String connectingTo = "";
-    /** Numbers of the records that it has. */
+    /** The numbers of the client records in this copy. */
     Set<Integer> data = new TreeSet<>();
     /** Whether it has accepted unreplicated writes since its promotion. */
     boolean written;

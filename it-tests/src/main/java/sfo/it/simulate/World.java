@@ -109,7 +109,7 @@ final class World {
     int automaticHandovers;
     int manualMoves;
     int drills;
-    /** How often a group was served again after a health fault, within the bound, or by following advice. */
+    /** The number of recoveries from health faults, either automatic within the time limit or by following advice. */
     int recoveries;
     /** Whether an operator's action has excused a check in any group. */
     boolean excused;
