@@ -19,7 +19,7 @@ import sfo.it.harness.JournalWriter;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** The journal is undamaged and has every acknowledged event, however its writer ends. */
+/** However the writing process is killed, the journal stays intact and keeps every acknowledged event. */
 @Tag("I3")
 class JournalKillIT extends Scenario {
     @Test
