@@ -40,10 +40,10 @@ enum Action {
         ANY
     }
 
-    /** What the manual says about this fault alone. */
+    /** What the manual promises if this is the only fault. */
     enum Promise {
         SERVED,
-        /** Served, up to three times in five minutes. */
+        /** The agent restores service by a repair, up to three times in five minutes. */
         REPAIRED,
         NONE
     }

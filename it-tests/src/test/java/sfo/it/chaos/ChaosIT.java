@@ -40,7 +40,7 @@ class ChaosIT extends Scenario {
         assertThat(checker.all("verify")).hasSize(4);
     }
 
-    /** The negative controls: each is something that the product must never do, done behind its back. */
+    /** Negative controls: the test itself causes each kind of violation, and the checker must detect it. */
     @Test
     void everyCheckFailsOnASabotagedSite(@TempDir Path directory) throws Exception {
         create(Chaos.spec(Engine.BUILTIN, Chaos.Fencing.LEASE));

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 final class Checker {
     /** How long a status may say healthy while a client fails. */
     static final long FALSE_HEALTH_MILLIS = 30_000;
-    /** No group leaves an appliance and returns to it within this time. */
+    /** A lower bound on the time that a group needs to leave an appliance and return to it. */
     private static final long ROUND_TRIP_MILLIS = 500;
 
     private static final Pattern FRAME = Pattern.compile("^(\\d+)\\.(\\d{3})\\d* p[01](\\w+)\\s");
@@ -98,7 +98,8 @@ final class Checker {
                     stored.put(register, event.value());
                     possible.remove("torn");
                     if (event.is("rename")) {
-                        possible.clear(); // An earlier rename no longer finds its source.
+                        // Earlier renames with unknown outcomes can no longer succeed, because their source is gone.
+                        possible.clear();
                     }
                 } else {
                     possible.add(event.value());
@@ -119,7 +120,10 @@ final class Checker {
         }
     }
 
-    /** A hold runs from the grant to the request to unlock, and is ok if the server still knew the lock then. */
+    /**
+     * Checks that no two clients held a lock at once. A hold lasts from the grant to the unlock request, and counts
+     * only if the server still knew the lock at the end.
+     */
     private void checkLocks() {
         Map<String, Event> last = new HashMap<>();
         all("hold").stream()
@@ -136,7 +140,10 @@ final class Checker {
                 });
     }
 
-    /** A client asks for the address ten times a second, so two owners show as frames that alternate. */
+    /**
+     * Checks that the address never has two owners. A client queries it ten times a second, so two owners would send
+     * alternating frames.
+     */
     private void checkAddress() {
         Map<String, Long> lastFrame = new HashMap<>();
         String speaker = "";

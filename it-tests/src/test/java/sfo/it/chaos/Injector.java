@@ -23,9 +23,9 @@ final class Injector {
     private final Cluster cluster;
     private final History history;
     private final Map<Node, Disk> systemDisks = new HashMap<>();
-    /** A frozen machine runs no commands. */
+    /** The frozen machines, which cannot run commands. */
     private final Set<Node> unresponsive = new HashSet<>();
-    /** The manual asks for a reboot after a disk has hung below DRBD. */
+    /** The appliances whose disk has hung below DRBD. The manual requires a reboot after that. */
     private final Set<Node> needReboot = new HashSet<>();
 
     /** Puts each agent's data on a disk that can fill up, and forgets unflushed writes. No appliance has power yet. */

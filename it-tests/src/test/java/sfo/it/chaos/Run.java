@@ -14,11 +14,14 @@ import sfo.it.cluster.host.Capture;
 
 /** Plays episodes on a cluster, and leaves the history, the capture and the agents' logs in a directory. */
 final class Run implements AutoCloseable {
-    /** Twice the longest outage in the manual's fault table, with a margin. */
+    /** The time limit for a promised recovery: twice the longest outage in the manual's fault table, plus a margin. */
     private static final Duration PROMISED = Duration.ofSeconds(90);
-    /** Long enough to show a status that stays healthy. */
+    /**
+     * How long to watch a fault for which no recovery is promised. Long enough to detect a status that wrongly stays
+     * healthy.
+     */
     private static final Duration UNPROMISED = Duration.ofMillis(Checker.FALSE_HEALTH_MILLIS + 5_000);
-    /** A fault has reached the clients by then: the lease is 5 s. */
+    /** The time for a fault to affect the clients. It exceeds the lease of 5 s. */
     private static final long SETTLE_MILLIS = 7_000;
 
     private static final Duration RECOVERY = Duration.ofMinutes(3);
@@ -30,7 +33,7 @@ final class Run implements AutoCloseable {
     private final Path directory;
     private final Recovery recovery;
     private final Capture capture;
-    /** When the faults were injected that use up the agent's repairs. */
+    /** The injection times of the faults that count against the agent's repair limit. */
     private final List<Long> repairs = new ArrayList<>();
 
     private Node active;
