@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The way to one port of an agent. Cut, it has no connection left and takes none, as if nobody listened. */
+/** A TCP relay to one port of an agent. Unplugging it closes its connections and refuses new ones. */
 final class Cable implements AutoCloseable {
     private final InetSocketAddress from;
     private final InetSocketAddress to;
@@ -20,7 +20,7 @@ final class Cable implements AutoCloseable {
     private Optional<Thread> acceptor = Optional.empty();
 
     /**
-     * Not plugged in yet.
+     * Creates an unplugged relay.
      *
      * @param from where others reach it
      * @param to where the agent listens
@@ -48,7 +48,7 @@ final class Cable implements AutoCloseable {
     synchronized void unplug() {
         listener.ifPresent(Cable::shut);
         listener = Optional.empty();
-        // the port is free when nobody waits on it any more
+        // The port is released only after the accepting thread has ended.
         acceptor.ifPresent(Cable::ended);
         acceptor = Optional.empty();
         sockets.forEach(Cable::shut);
@@ -64,7 +64,7 @@ final class Cable implements AutoCloseable {
                 sockets.add(far);
                 daemon(() -> join(server, near, far));
             } catch (IOException e) {
-                // closed: unplugged
+                // unplug() has closed the listener.
                 return;
             }
         }
@@ -94,7 +94,7 @@ final class Cable implements AutoCloseable {
                 out.flush();
             }
         } catch (IOException e) {
-            // ended, or unplugged: the same to both ends
+            // The connection ended or was unplugged. Both sockets are closed below.
         } finally {
             shut(one);
             shut(other);

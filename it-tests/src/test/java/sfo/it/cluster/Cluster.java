@@ -108,7 +108,10 @@ public abstract class Cluster implements AutoCloseable {
         home().sfo.must("share create " + group + " n --nfs --volume tank");
         home().sfo.must("share create " + group + " s --smb --guest --volume tank");
     }
-    /** A returning member is up in the others' view before it receives their messages, so every agent is asked. */
+    /**
+     * Waits until all members are up. A returning member is up in the others' view before it receives their messages,
+     * so every agent is asked.
+     */
     public final void awaitAllUp() {
         nodes().forEach(node -> node.sfo.await("all agents are up", status -> status.membersUp() == nodes().size()));
     }

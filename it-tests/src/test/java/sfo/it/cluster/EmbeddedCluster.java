@@ -80,7 +80,10 @@ public final class EmbeddedCluster extends Cluster implements Network {
     public Network network() {
         return this;
     }
-    /** The relays cannot tell senders apart, so neither agent hears a third one either. */
+    /**
+     * Partitions two appliances. The relays cannot tell senders apart, so both also stop receiving from any third
+     * agent.
+     */
     @Override
     public void partition(Node one, Node other) {
         Faults.happened();

@@ -34,7 +34,7 @@ public enum Fault {
 
     private static final String STORAGE_DAEMON = " -f '^qemu-storage-daemon.*/core.pid'";
 
-    /** Each command takes most of what the one before has left. */
+    /** Fills a file system. Each fallocate takes 90% of the remaining space, and dd takes the rest. */
     private static final String FILL = """
             for i in 1 2 3; do
                 fallocate -l $(($(stat -f -c '%f * %S' DIRECTORY) * 9 / 10)) DIRECTORY/filler$i || :

@@ -49,7 +49,7 @@ public abstract class LocalNode extends Node {
             jvm().ifPresent(jvm -> signal(jvm, signal));
         }
     }
-    /** A process that has just exited is not an error. */
+    /** Sends a signal. It is not an error if the process has just exited. */
     protected static void signal(ProcessHandle target, String signal) {
         if (signal.equals("KILL")) {
             target.destroyForcibly();

@@ -50,7 +50,10 @@ final class NamespaceNode extends LocalNode {
         Unchecked.run(() -> lab.cutPower(name()));
         awaitAgentExit();
     }
-    /** The disks' caches go first, because the kernel flushes the file systems of a namespace that ends. */
+    /**
+     * Drops the disks' write caches before ending the processes, because the kernel flushes the file systems of a
+     * namespace that ends.
+     */
     void endProcesses() {
         if (hasPower() && !disks().isEmpty()) {
             sh("pkill -KILL -x 'nbdfuse|java' || [ $? = 1 ]");

@@ -195,7 +195,10 @@ public final class Operator {
                         isRolledBack(saga) && seenSagas.add(saga.path("id").asText()))
                 .toList();
     }
-    /** A successful takeover also ends as UNDONE once the group has left, but it ran every step and opened. */
+    /**
+     * Whether the takeover was rolled back. UNDONE alone does not show that: a successful takeover also ends as UNDONE
+     * once the group has left, but it ran every step and opened.
+     */
     private static boolean isRolledBack(JsonNode saga) {
         return saga.path("kind").asText().matches("failover|handover|move")
                 && saga.path("state").asText().equals("UNDONE")

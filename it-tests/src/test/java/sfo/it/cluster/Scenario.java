@@ -34,7 +34,7 @@ public abstract class Scenario {
     @RegisterExtension
     final AfterEachCallback cleanUp = context -> end(context.getExecutionException());
 
-    /** Needs nothing that only some back ends offer. */
+    /** A specification that every back end can run. */
     protected static ClusterSpec anyCluster() {
         return ClusterSpec.needing();
     }
@@ -46,7 +46,10 @@ public abstract class Scenario {
     protected static ClusterSpec realServers() {
         return ClusterSpec.needing(Need.REAL_SERVERS);
     }
-    /** Real servers whose processes and files the scenario handles directly. */
+    /**
+     * A specification with real servers on this machine, so that the scenario can access their processes and files
+     * directly.
+     */
     protected static ClusterSpec localServers() {
         return ClusterSpec.needing(Need.REAL_SERVERS, Need.LOCAL_AGENTS);
     }

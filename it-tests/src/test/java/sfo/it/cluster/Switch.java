@@ -58,7 +58,7 @@ public final class Switch implements Network, Shell {
     }
     /** Isolates an appliance as soon as it has sent a frame that matches an nft expression, before anyone can answer. */
     public void isolateAfter(Node node, String frame) {
-        // Every frame has the mark 0, so one element in the set cuts all of them.
+        // All frames have the mark 0, so adding that mark to the set drops all further frames.
         add(node, """
                 set cut { type mark; flags dynamic; size 2; }
                 chain in {

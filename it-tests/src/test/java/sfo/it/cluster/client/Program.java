@@ -33,7 +33,7 @@ public enum Program {
         this.listChanges = listChanges;
     }
 
-    /** Between two changes. */
+    /** The default pause between two changes. */
     Duration pause() {
         return Duration.ofMillis(pauseMillis);
     }

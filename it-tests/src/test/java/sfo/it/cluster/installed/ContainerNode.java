@@ -39,7 +39,7 @@ public final class ContainerNode extends Node {
     private volatile Optional<ProcessHandle> systemd = Optional.empty();
 
     private record PassedDisk(String device, SimulatedDisk drive) implements Disk {
-        /** The launcher has attached it. */
+        /** Does nothing, because the launcher has already attached the disk. */
         @Override
         public void attach() {}
     }

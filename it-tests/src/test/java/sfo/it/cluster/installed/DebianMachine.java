@@ -38,7 +38,10 @@ final class DebianMachine extends UserModeLinux {
         return image;
     }
 
-    /** The kernel is a program of its Debian release, and needs that C library. The launcher first builds what it preloads. */
+    /**
+     * Runs the user-mode kernel with the /usr of its Debian release, whose C library it needs. The launcher runs once
+     * before the bind mount, to build the library that it preloads.
+     */
     @Override
     protected List<String> kernel() {
         String script = "\"$1\" --version >/dev/null; mount --bind \"$0/usr\" /usr; exec \"$@\"";

@@ -104,7 +104,7 @@ public class UserModeLinux implements Shell, AutoCloseable {
                 .isEmpty();
     }
 
-    /** A bridge adopts the lowest address among its ports, so these get high ones. */
+    /** Creates the switch ports with high MAC addresses, because a bridge adopts the lowest address among its ports. */
     private void createPorts() {
         synchronized (network) {
             network.sh("""
@@ -192,7 +192,10 @@ public class UserModeLinux implements Shell, AutoCloseable {
                 Unchecked.get(() -> Programs.start(network.command(argv), Map.of(), home().resolve("console.log"))));
     }
 
-    /** The kernel and its programs take turns at every system call, which is much faster on a single processor. */
+    /**
+     * The processor to pin the machine to. Its kernel and programs alternate at every system call, which is much faster
+     * on one processor.
+     */
     private int processor() {
         String mask = LOCAL.sh("taskset -p $$").replaceAll(".*: ", "").strip();
         BigInteger allowed = new BigInteger(mask, 16);

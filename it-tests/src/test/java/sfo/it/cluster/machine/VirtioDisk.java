@@ -18,7 +18,10 @@ final class VirtioDisk implements Disk {
             exec "$@" "virtio_uml.device=$0.vhost:2"
             """;
 
-    /** QEMU announces no write cache, so the kernel would not flush. The rule precedes an agent that systemd starts. */
+    /**
+     * Enables flushes, which the kernel would omit because QEMU announces no write cache. On later boots, the udev rule
+     * does so before systemd starts the agent.
+     */
     private static final String ATTACH = """
             modprobe virtio_blk
             echo 'write back' >/sys/block/${0#/dev/}/cache_type
