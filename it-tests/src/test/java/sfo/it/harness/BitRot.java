@@ -4,7 +4,10 @@ package sfo.it.harness;
 public final class BitRot {
     private BitRot() {}
 
-    /** A script for an appliance that runs {@code damage} unseen. The agent then starts new watchers. */
+    /**
+     * Wraps {@code damage} in a script that stops and then kills the write watchers, so that they miss it. The agent
+     * starts new ones.
+     */
     public static String of(String damage) {
         return "set -e; watchers=$(pgrep -x sfo-watch); kill -STOP $watchers\n" + damage + "\nkill -KILL $watchers";
     }

@@ -38,7 +38,7 @@ import sfo.protocol.json.Json;
 public final class NewerVersion {
     private static final long LIMIT = 60;
 
-    /** The product has no such event. */
+    /** An event type that the current version does not know. */
     public record Moved(long ordinal, String to) implements StoredEvent {}
 
     /** Stores as many events as its command says (0 or 1), and reports all stored events. */
