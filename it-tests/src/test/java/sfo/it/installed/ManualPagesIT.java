@@ -151,7 +151,7 @@ class ManualPagesIT extends ContainerScenario {
         assertThat(a.succeeds("dpkg --remove simple-failover"))
                 .as("a removal under a lease")
                 .isFalse();
-        // The installation starts the agent again, and the command waits for it.
+        // Reinstalling restarts the agent, and the next sfo command waits for it to start.
         b.sh("dpkg --remove simple-failover; dpkg --install simple-failover_*.deb; sfo status");
         awaitWriteOn(a);
 

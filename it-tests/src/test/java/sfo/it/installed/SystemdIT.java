@@ -15,7 +15,10 @@ import sfo.testing.LongTest;
 @Tag("I5")
 @LongTest
 class SystemdIT extends ContainerScenario {
-    /** The ledger keeps the volume busy, and records where it started and that it stopped in time. */
+    /**
+     * The test's units. The ledger service keeps the volume busy, and records where it started and that it stopped in
+     * time.
+     */
     private static final String UNITS = """
             cd /etc/systemd/system
             cat >ledger.service <<'END'
