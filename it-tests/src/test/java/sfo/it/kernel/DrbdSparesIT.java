@@ -20,7 +20,7 @@ class DrbdSparesIT extends Scenario {
                 + Machines.backings(cluster, a.disk().device()));
         records.writeAndVerify(a);
         cluster.awaitReady(a, b);
-        // The last change meets a replica whose history the primary has forgotten.
+        // The last change returns to c, whose old replica the primary no longer tracks.
         for (Node standby : List.of(c, b, c)) {
             a.sfo.must("group set demo -y --replica " + standby);
             records.writeAndVerify(a);

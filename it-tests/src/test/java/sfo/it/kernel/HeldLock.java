@@ -53,7 +53,10 @@ final class HeldLock {
         assertThat(asRival("flock 9; cat rival/locked").lines()).isEqualTo(records);
     }
 
-    /** With another minor version, the rival is another client for both the kernel and the server. */
+    /**
+     * Runs a script as the competing client. It uses another NFS minor version, so both the kernel and the server treat
+     * it as a separate client.
+     */
     private String asRival(String script) {
         return sh("mount --mkdir -t nfs -o vers=4.1 $server:/n rival\n(" + script + ") 9>>rival/locked\numount rival");
     }

@@ -15,7 +15,10 @@ import sfo.testing.LongTest;
 /** The built-in mirror without agents, through FUSE and through the kernel's NBD client, on machines that are short of memory. */
 @LongTest
 class MirrorFrontEndsIT extends Scenario {
-    /** Leaves 64 MiB. The adapters are as safe from the OOM killer as the agent's unit makes them, and the test's shell is exempt. */
+    /**
+     * Uses up all but 64 MiB of memory. The adapters get the same OOM score as in the agent's unit, and the test's
+     * shell is exempt from the OOM killer.
+     */
     private static final String TAKE_MEMORY = """
             choom -n -900 -p $(pidof java)
             for each in $(pidof perl) $$; do choom -n -1000 -p $each || [ ! -d /proc/$each ]; done

@@ -26,7 +26,7 @@ class SpeedBenchmark extends Scenario {
     private static final int ROUNDS = Integer.getInteger("sfo.rounds", 200);
 
     private static final int TURNS_PER_COMMAND = 50;
-    /** The built-in mirror is far enough from the others for fewer rounds. */
+    /** The built-in mirror needs fewer rounds, because its speed differs clearly from the others. */
     private static final int BUILTIN_ROUNDS = 16;
 
     private static final String MANUAL = "manual";
