@@ -33,7 +33,7 @@ class AlertsIT extends Scenario {
                 sfo.alerts.volume-full-percent = 100
                 """.formatted(httpPort, hanging.getLocalPort(), receiver.url()));
         cluster.serve();
-        a.sfo.expect(3, "alert test"); // It has no channel.
+        a.sfo.expect(3, "alert test"); // Appliance a has no alert channel.
         assertThat(b.sfo.expect(5, "alert test").json().path("body").findValuesAsText("error"))
                 .containsExactly("Read timed out", "");
         assertThat(get("/healthz")).isEqualTo("ok\n");

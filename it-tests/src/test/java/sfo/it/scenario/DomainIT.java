@@ -43,7 +43,8 @@ class DomainIT extends Scenario {
 
         cluster.awaitReady(a);
         var before = b.dump();
-        b.failStep("raised-interface", "apply hang-ms 4000"); // winbindd has time to find that no controller answers.
+        // The delay gives winbindd time to notice that the controller is unreachable.
+        b.failStep("raised-interface", "apply hang-ms 4000");
         cluster.failOverTo(b);
         aliceWrites("on-b");
         assertThat(owner(b, "on-b")).isEqualTo(owner);
@@ -52,7 +53,7 @@ class DomainIT extends Scenario {
         assertThat(owner(b, "scan")).isEqualTo(owner);
         assertThat(smbAs("alice%wrong", "off", "ls")).contains("NT_STATUS_LOGON_FAILURE");
         assertThat(smbAs("Administrator%" + ADMIN, "off", "ls")).contains("NT_STATUS_ACCESS_DENIED");
-        b.output("pkill", "-KILL", "winbindd|^wb"); // An appliance sees only its own processes.
+        b.output("pkill", "-KILL", "winbindd|^wb"); // pkill sees only b's own processes.
         aliceWrites("started-again");
 
         cluster.failBack(b);

@@ -183,7 +183,7 @@ class DoneOrUndoneIT extends Scenario {
         AddressWatch address = AddressWatch.start(cluster);
         int delay = new Random(CrashRound.seed()).nextInt(1800);
         CompletableFuture<Reply> undo = b.sfo.begin("undo demo");
-        // These are the moment and the duration of the fault.
+        // The sleeps set when the fault starts and how long it lasts.
         Thread.sleep(delay);
         lan().unplug(a);
         Thread.sleep(4_000);

@@ -68,7 +68,7 @@ class EverythingIT extends Scenario {
         HostStorage.startZfs(a);
         cluster.start();
         cluster.awaitMirrors(b, a);
-        runServices(b); // Only now, because a scrub compares both replicas.
+        runServices(b); // Run them only now, because a scrub needs both replicas.
 
         cluster.failBack(b);
         writers.forEach(writer -> writer.awaitWrites(3));

@@ -168,7 +168,7 @@ class HandOverIT extends Scenario {
         b.sfo.awaitServing();
         watch.assertOneAtATime(b);
         embedded().assertServes(b, record);
-        cluster.restore(); // The rollback on a belongs to this scenario.
+        cluster.restore(); // Restore now, so that the rollback on a is not blamed on the next scenario.
     }
 
     @Test

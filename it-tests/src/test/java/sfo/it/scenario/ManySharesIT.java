@@ -25,11 +25,11 @@ import sfo.testing.LongTest;
 @ResourceLock("processors")
 class ManySharesIT extends Scenario {
     private static final Pattern STARTED = Pattern.compile("execve\\(\"([^\"]+)\"");
-    /** Periodic probes start a few more in a longer failover. */
+    /** The tolerated number of extra processes. Periodic probes start a few more during a longer failover. */
     private static final int MORE = 10;
     /**
-     * A slow failover polls longer for the carrier and repeats its inspection of the network, so {@code ip} is counted
-     * separately. One call for each additional LUN would be twice this many.
+     * The tolerated number of extra {@code ip} calls, about half of the number of additional LUNs. A slow failover
+     * makes more, because it polls longer for the carrier and inspects the network again.
      */
     private static final int MORE_IP = 49;
 
@@ -68,7 +68,8 @@ class ManySharesIT extends Scenario {
         until("strace is attached", () -> Files.readAllLines(status).contains("TracerPid:\t" + trace.pid()));
         b.sfo.must("failover demo");
         clients.forEach(RunningClient::awaitWrite);
-        // On SIGTERM, strace stops each process in turn, and can wait for one whose disk a stopped one serves.
+        // Use SIGKILL. On SIGTERM, strace stops each process in turn, and can deadlock if it stops a storage daemon
+        // before a process that waits for its disk.
         trace.destroyForcibly();
         assertThat(trace.waitFor(20, TimeUnit.SECONDS)).isTrue();
 

@@ -102,6 +102,6 @@ class MoveFaultsIT extends Scenario {
         assertThat(a.sfo.must("failover demo").codes()).contains("IN-MAINTENANCE");
         embedded().assertServes(a, "on b");
         a.sfo.must("maintenance off a");
-        cluster.restore(); // The rollback on b belongs to this scenario.
+        cluster.restore(); // Restore now, so that the rollback on b is not blamed on the next scenario.
     }
 }

@@ -59,7 +59,7 @@ class RefusalsIT extends Scenario {
         assertThat(onlyHost.channels("ALIVE")).containsExactly(host);
 
         Files.move(saved, wire);
-        Files.delete(embedded().world.appliance("a").resolve("storage-address")); // The next start restores it.
+        Files.delete(embedded().world.appliance("a").resolve("storage-address")); // The next start recreates the file.
         Reply onlyAddress = refused(b, "failover demo");
         assertThat(onlyAddress.codes()).containsExactly("ADDRESS-ANSWERS");
         assertThat(onlyAddress.channels("ALIVE")).containsExactly(address);

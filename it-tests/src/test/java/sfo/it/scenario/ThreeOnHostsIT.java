@@ -38,7 +38,7 @@ class ThreeOnHostsIT extends Scenario {
         a.cutPower();
         CompletableFuture<Reply> onB = b.sfo.begin("failover demo");
         Reply onC = c.sfo.run("failover demo");
-        // Both have begun, because each waits for the lease of a.
+        // The two failovers overlap, because each waits for a's lease to expire.
         assertThat(List.of(onB.join().exit(), onC.exit()))
                 .as("%s, %s", onB.join(), onC)
                 .containsExactlyInAnyOrder(0, 7);
