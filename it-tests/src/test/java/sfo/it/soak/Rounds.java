@@ -35,12 +35,15 @@ final class Rounds {
     /** Keeps each file below the client's size limit. */
     private static final int ROUNDS_PER_FILE = 10;
 
-    /** Connections between agents come and go. A leak of one in each round soon exceeds this. */
+    /**
+     * The tolerated growth in open descriptors, since connections between agents come and go. A leak of one per round
+     * soon exceeds it.
+     */
     private static final int DESCRIPTORS = 10;
 
     private static final int THREADS = 10;
 
-    /** The JVM may use more of its bounded heap later. */
+    /** The tolerated memory growth, since the JVM may use more of its bounded heap over time. */
     private static final double MEBIBYTES = 64;
 
     final List<Long> failovers = new ArrayList<>();
@@ -100,7 +103,10 @@ final class Rounds {
         client.awaitWrites(20);
     }
 
-    /** Only a's files survive its power cuts. The journal and the backups have their own bounds. */
+    /**
+     * The host state of b, and the file names of all appliances; only files survive a's power cuts. Excludes the
+     * journal and backups, which have their own size limits.
+     */
     private NavigableMap<String, NavigableSet<String>> hostState() throws IOException {
         NavigableMap<String, NavigableSet<String>> state = b.dump();
         for (Node node : cluster.nodes()) {

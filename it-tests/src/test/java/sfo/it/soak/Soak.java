@@ -31,7 +31,7 @@ import sfo.protocol.json.Json;
         })
 public final class Soak implements Callable<Integer> {
     private static final int LEAST_ROUNDS = 4;
-    /** Medians of the same work differ by less than this, even on a busy machine. */
+    /** The tolerated slowdown. Medians of the same work differ by less than this factor, even on a busy machine. */
     private static final double SLOWER = 1.5;
 
     private enum Mode {
