@@ -169,7 +169,10 @@ public interface Host {
         return List.of();
     }
 
-    /** Clients' TCP connections to the group's servers now, {@code "client:port server:port"}; cheap enough for each second. */
+    /**
+     * The clients' current TCP connections to the group's servers, as {@code "client:port server:port"}. Cheap enough
+     * to call every second.
+     */
     List<String> connections(String group) throws HostException;
 
     /**

@@ -76,7 +76,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
         revert(before);
     }
 
-    /** An adapter that repeats a failed command does so until this call ends. */
+    /** The call for tests with failing commands. An adapter that retries does so until this call's deadline. */
     protected Call faultyCall() {
         return call(30);
     }
