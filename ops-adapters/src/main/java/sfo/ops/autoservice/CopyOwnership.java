@@ -18,8 +18,8 @@ import sfo.protocol.model.Destination;
 final class CopyOwnership {
     private static final String TIER = ".tier";
     /**
-     * Marks a destination inherited from an earlier release. Those releases let services share a destination. Those
-     * that did so may continue.
+     * The suffix of a mark for a destination that was used by an earlier release. Services that shared a destination
+     * under that release may continue to do so.
      */
     private static final String INHERITED = ".inherited";
 
@@ -70,7 +70,10 @@ final class CopyOwnership {
         return other.startsWith(mark);
     }
 
-    /** A restore from the destination brings the mark onto the volume. The files that follow it may not be there yet. */
+    /**
+     * Throws if a sync would destroy files that are still being restored. A restore from the destination copies its
+     * mark to the volume, possibly before the other files.
+     */
     private void requireRestoreFinished(Call call) throws HostException {
         if (!restoredMarks().isEmpty()) {
             requireNoLoss(call);

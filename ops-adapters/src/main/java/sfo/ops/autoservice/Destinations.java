@@ -37,7 +37,8 @@ final class Destinations {
         try {
             store(group, service.volume(), identity);
         } catch (HostException e) {
-            // A full volume from an earlier release is still copied, and tiering makes room on it.
+            // The volume may be too full to store its identity. Still allow inherited destinations, and tiering, which
+            // frees space.
             stored = false;
             if (!identity.inherited().contains(service.destination()) && service.kind() != AutoService.Kind.TIER) {
                 throw e;
@@ -83,7 +84,10 @@ final class Destinations {
         }
     }
 
-    /** The snapshots at a stream's destination that are in the service's way, unless the volume has one of them. */
+    /**
+     * The snapshots at the destination that conflict with this service's stream. Empty if the volume and the
+     * destination have one of its snapshots in common.
+     */
     static List<String> foreignSnapshots(SnapshotVolume volume, AutoService service, Call call) throws HostException {
         Destination to = Destination.parse(service.destination());
         List<String> there = volume.sent(to, call);

@@ -46,7 +46,7 @@ final class Gate {
         return folder.resolve(group + ".json");
     }
 
-    /** The tag includes the directory, because several agents may share a machine. */
+    /** The tag of the service's commands. It includes the directory, because several agents may share a machine. */
     private String tag(String group, AutoService service) {
         return "auto " + file(group) + " " + service.name();
     }
