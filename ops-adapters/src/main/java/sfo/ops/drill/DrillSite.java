@@ -124,7 +124,7 @@ final class DrillSite {
         }
     }
 
-    /** Mounting replayed the journal, so a consistent file system has nothing to repair. */
+    /** Checks the copy's file system. Mounting has replayed its journal, so a consistent one needs no repair. */
     void checkFileSystem(Volume volume, Call call) throws HostException {
         stopServers(call);
         unmount(volume, call);

@@ -39,7 +39,10 @@ import sfo.protocol.plan.Plan;
 /** Runs drills on copies of the replicas. Cleans up after a drill whose agent was killed, and yields to a failover. */
 public final class ReplicaDrills implements Drills, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaDrills.class);
-    /** No drill starts for this long after a volume was promoted, while the rest of the group may not be yet. */
+    /**
+     * No drill starts for this long after a volume's promotion, because the group's other volumes may be about to
+     * follow.
+     */
     private static final Duration PROMOTING = Duration.ofSeconds(5);
 
     /**
