@@ -45,7 +45,7 @@ public record Suspension(Exec exec, Path record) {
         }
     }
 
-    /** If the suspend command refuses, nothing is resumed. */
+    /** Runs the work while I/O is suspended. If the suspend command refuses, the resume command is not run. */
     public <T> T during(Commands commands, Call call, Work<T> work) throws HostException {
         Streaming guard = suspend(commands, call);
         T result;
@@ -109,7 +109,8 @@ public record Suspension(Exec exec, Path record) {
         }
         argv.addAll(List.of(GUARD, record.toString(), seconds(lockWait)));
         argv.addAll(arguments);
-        Streaming guard = new Exec().stream(argv); // The substitution applies to the guard's commands only.
+        // Use a plain Exec: tests substitute the guard's commands, not the guard itself.
+        Streaming guard = new Exec().stream(argv);
         guard.whenKilled(this::recover);
         return guard;
     }
