@@ -203,7 +203,8 @@ final class LioTargets {
         SortedSet<String> missing = new TreeSet<>(target.access());
         boolean everyone = missing.remove(EVERYONE);
         if (everyone) {
-            // A registration takes effect when its initiator has an ACL. Others could otherwise write until it logs in.
+            // Create ACLs for the registered initiators. A reservation is enforced only once its initiator has an ACL,
+            // so others could otherwise write until it logs in.
             missing.addAll(reservations.initiators(target));
         }
         for (Path acl : folders(portalGroup.resolve("acls"))) {

@@ -159,7 +159,10 @@ record ServedTarget(
         }
     }
 
-    /** tgtd reads a file's size once, and shows it rounded to MB. That is used if the file has grown since. */
+    /**
+     * The size that tgtd serves. tgtd reads a file's size only once and reports it rounded to MB, so its figure is used
+     * only if the file has grown since.
+     */
     private static long servedBytes(Path file, String shown) throws HostException {
         long bytes = AllocatedFiles.bytes(file);
         Matcher size = MEGABYTES.matcher(shown);
