@@ -214,7 +214,10 @@ public final class LinuxHost implements Host, AutoCloseable {
         found = new StorageScanner(exec, ownMirror.records());
     }
 
-    /** The agent's unit names the file that {@code sfo-gate.service} loads, wherever {@code sfo.data} is. */
+    /**
+     * The file that {@code sfo-gate.service} loads. The agent's unit sets SFO_GATE_FILE, so that the path does not
+     * depend on {@code sfo.data}.
+     */
     private static Path gateFile(Settings settings) {
         String named = System.getenv("SFO_GATE_FILE");
         return named == null ? settings.data().resolve("gate.nft") : Path.of(named);

@@ -80,7 +80,7 @@ record LinuxStartChecks(
 
     @Override
     public List<Reason> afterStop(List<Resource> running, Call call) throws HostException {
-        // This host becomes the replica, or else serves again. Both need the run directory.
+        // The run directory needs free space whether this host becomes the replica or serves again.
         Set<Reason> found = new LinkedHashSet<>(room(settings.run()));
         for (Resource resource : running) {
             if (resource instanceof Resource.FreeAddress address) {

@@ -63,7 +63,8 @@ final class OfflineResources {
         for (String mount : mounts.values()) {
             try {
                 if (!AllocatedFiles.isMounted(Path.of(mount))) {
-                    return faults; // This is a fault of the appliance, and must fail the whole operation.
+                    // An unmounted volume must fail the whole operation, instead of taking single shares offline.
+                    return faults;
                 }
             } catch (IOException e) {
                 throw new HostException("cannot inspect " + mount + ": " + e, e);

@@ -16,7 +16,7 @@ import sfo.protocol.plan.Resource;
 
 /** Wraps the adapter of a server, or of its verification, so that one broken share or LUN does not keep the rest offline. */
 record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources offline) implements Adapter<R> {
-    /** A fact that is present if the broken resources are no longer those that were left out. */
+    /** The fact that is set when the currently broken resources differ from those that were left out of the server. */
     private static final String CONTENT = "content";
 
     @Override
