@@ -13,7 +13,7 @@ final class Qemu {
 
     private Qemu() {}
 
-    /** The packages that need no installation because QEMU's commands exist without Debian's package of the daemon. */
+    /** The QEMU packages that need not be installed, because another package already provides their commands. */
     static Set<String> providedOtherwise(Set<String> installed, Predicate<String> hasCommand) {
         return !installed.contains("qemu-system-common") && COMMANDS.stream().allMatch(hasCommand)
                 ? PACKAGES
