@@ -16,7 +16,10 @@ import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.FileId;
 
-/** Copies a served file that has lost its last name. Linux cannot give such a file a name again. */
+/**
+ * Saves a LUN file that was deleted while it is being served. It must be copied, because Linux cannot link a deleted
+ * file again.
+ */
 record DeletedLun(Exec exec, LunFile file) {
     private static final int BLOCK = 64 << 10;
 

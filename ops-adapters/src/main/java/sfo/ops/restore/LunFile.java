@@ -29,7 +29,10 @@ import sfo.ops.volume.fs.FileId;
  */
 record LunFile(Path root, Path path) {
     private static final Logger LOG = LoggerFactory.getLogger(LunFile.class);
-    /** A restore that preserves hard links needs its copy of a link until it reaches the LUN's file. */
+    /**
+     * How long a restored copy of a link is kept. A restore that preserves hard links needs that copy until it reaches
+     * the LUN's file.
+     */
     private static final Duration LONGEST_RESTORE = Duration.ofDays(1);
 
     static LunFile of(Path mount, String file) throws IOException {
@@ -48,7 +51,10 @@ record LunFile(Path root, Path path) {
         return root.resolve(".sfo/luns");
     }
 
-    /** Where a replacement waits for the operator's decision once the original has its path back. */
+    /**
+     * The path at which a replacement file is kept, after the original was put back, until the operator chooses between
+     * them.
+     */
     Path restored() {
         return Path.of(path + ".sfo-restored");
     }
@@ -61,7 +67,7 @@ record LunFile(Path root, Path path) {
         return prefix() + id.inode() + "-" + Integer.toHexString(id.handle().hashCode()) + ".";
     }
 
-    /** How {@code /proc} shows the file once it has lost its path. */
+    /** The path that {@code /proc} shows for the file after it was deleted. */
     Path deleted() {
         return Path.of(path + " (deleted)");
     }
@@ -107,7 +113,7 @@ record LunFile(Path root, Path path) {
                 : FileId.of(byTime.lastEntry().getValue());
     }
 
-    /** Gives the served file its path back. A file that has taken the path becomes {@link #restored}. */
+    /** Puts the served file back at its path. A file that replaced it is moved to {@link #restored}. */
     void reinstate(Path link) throws IOException {
         if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
             setAside(restored());

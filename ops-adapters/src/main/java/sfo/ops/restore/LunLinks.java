@@ -25,11 +25,11 @@ final class LunLinks {
 
     enum State {
         INTACT,
-        /** Another file has the path, or waits as {@link LunFile#restored}. */
+        /** Another file is at the LUN's path, or at {@link LunFile#restored}. */
         REPLACED,
         /** No file exists at the path. */
         REMOVED,
-        /** The served file has no link either, and disappears when its server closes it. */
+        /** The served file and its hard link are both deleted, so the data is lost when the server closes it. */
         UNSAVED
     }
 
@@ -126,7 +126,7 @@ final class LunLinks {
         }
     }
 
-    /** Makes the paths name the served files again, before a server opens them. */
+    /** Puts the served files back at their paths, before a server opens them. */
     void reinstate(Collection<LunFile> files) throws HostException, IOException {
         forServed(files, (file, served) -> {
             Optional<Path> link = served.isAt(file.path()) ? Optional.empty() : file.linkTo(served);
@@ -145,7 +145,10 @@ final class LunLinks {
         ids.write(known);
     }
 
-    /** Removes the links of other LUNs that a crash left behind, unless a link is the last name of its data. */
+    /**
+     * Removes the links of other LUNs that a crash left behind, unless that would delete the only remaining copy of the
+     * data.
+     */
     static void removeOthers(Collection<LunFile> files) throws HostException, IOException {
         Set<String> prefixes = files.stream().map(LunFile::prefix).collect(Collectors.toSet());
         for (Path entry : entries(files)) {

@@ -32,7 +32,10 @@ final class MountGuard<R extends Resource> extends Guard<R> {
                 : new StateDirectory.Served(((ImportedPool) resource).claim(), false);
     }
 
-    /** A restored claim file must not make a served volume look lost, so a pending repair comes first. */
+    /**
+     * Repairs the state directory before inspecting. Otherwise an old claim file from a restore would make the served
+     * volume look lost.
+     */
     @Override
     public Facts inspect(R resource, Call call) throws HostException {
         directory(resource).repair(served(resource), call);

@@ -66,7 +66,10 @@ record OpenedPaths(GroupServers.Server server) {
         return Files.exists(request()) || !Files.exists(ids().file());
     }
 
-    /** Whether a restart was requested, or the server holds something that is deleted. A missing share is left alone. */
+    /**
+     * Whether a restart was requested, or the server has a deleted directory or state file open. A share whose
+     * directory is simply missing causes no restart.
+     */
     boolean needsRestart() throws IOException {
         for (Map.Entry<String, FileId> entry : ids().read().entrySet()) {
             Path path = Path.of(entry.getKey());

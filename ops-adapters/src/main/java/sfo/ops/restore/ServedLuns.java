@@ -80,7 +80,10 @@ final class ServedLuns {
         worker.wake();
     }
 
-    /** Failed storage must not keep the server running, so only the adapter's errors count. */
+    /**
+     * Reverts the server. Errors in maintaining the links are only logged, so that failed storage cannot keep the
+     * server running.
+     */
     void revert(Adapter<IscsiServer> adapter, IscsiServer server, Facts before, Call call) throws HostException {
         worker.attempt(() -> prepare(server), call.atMost(call.left().dividedBy(3)));
         synchronized (this) {
@@ -100,12 +103,12 @@ final class ServedLuns {
     Map<LunFile, LunLinks.State> states(Collection<LunFile> files) throws HostException, IOException {
         Map<LunFile, LunLinks.State> states = links.states(files);
         if (states.containsValue(LunLinks.State.UNSAVED)) {
-            worker.wake(); // There may be room for a copy by now.
+            worker.wake(); // Try to save the deleted file again, because space may have been freed.
         }
         return states;
     }
 
-    /** Whether the running server is known. It is not until the first probe after the agent's start or a rollback. */
+    /** Whether the running server is known. After an agent start or a rollback, it is unknown until the first probe. */
     boolean knowsServer() {
         return running.isPresent();
     }
@@ -158,7 +161,7 @@ final class ServedLuns {
         links.reinstate(secure(server));
     }
 
-    /** Gives every served file a name on its volume, and returns those files. */
+    /** Ensures that every served file has a hard link or a saved copy on its volume, and returns those files. */
     private List<LunFile> secure(IscsiServer server) throws HostException, IOException {
         identify(server);
         List<LunFile> files = known(server);
@@ -175,7 +178,10 @@ final class ServedLuns {
         return files;
     }
 
-    /** Adds the LUNs that are new to this host, or whose server an earlier release started. An offline one is left out. */
+    /**
+     * Records which file backs each LUN that is not tracked yet: a new LUN, or one that an earlier release started.
+     * Skips offline LUNs.
+     */
     private void identify(IscsiServer server) throws HostException, IOException {
         Set<String> known = links.paths();
         Map<LunFile, Lun> unknown = files(server);

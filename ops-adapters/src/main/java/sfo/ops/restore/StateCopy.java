@@ -34,7 +34,10 @@ import sfo.ops.volume.fs.FileId;
 final class StateCopy {
     private static final Logger LOG = LoggerFactory.getLogger(StateCopy.class);
     private static final Path TOP = Path.of("");
-    /** A copying tool sets the modification time last, so a change counts as the owner's only when it is this old. */
+    /**
+     * How old a change must be before it is accepted as legitimate. A restore is recognised by the modification time,
+     * which copying tools set last.
+     */
     private static final Duration SETTLED = Duration.ofMillis(300);
 
     private final Exec exec;
@@ -72,7 +75,8 @@ final class StateCopy {
             Durable.sync(point);
         }
         if (!VolumeIdentity.isIntact(home)) {
-            forgetIdentity(); // The administrator is told to remove a damaged file.
+            // Do not put a damaged identity file back, because the administrator is told to remove it.
+            forgetIdentity();
         }
         ids = databases.read();
         unsettled = false;

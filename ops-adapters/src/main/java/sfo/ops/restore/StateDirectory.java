@@ -63,7 +63,8 @@ final class StateDirectory {
 
     void start(Served now) throws HostException {
         if (!served().equals(Optional.of(now))) {
-            // Under another claim, an earlier release may have served the volume since the copy was made.
+            // Discard a copy from another claim: an earlier release may have served the volume since, without updating
+            // it.
             RunFiles.delete(home);
             RunFiles.write(served, Json.text(now));
         }
