@@ -26,7 +26,10 @@ final class Leftovers {
 
     private Leftovers() {}
 
-    /** The name is short enough for a NetBIOS name, and never begins with another one. */
+    /**
+     * Creates a sandbox directory. Its name is short enough for NetBIOS, and is never a prefix of another sandbox's
+     * name.
+     */
     static Path newDirectory() throws IOException {
         String random = Integer.toString(ThreadLocalRandom.current().nextInt(1 << 20, 1 << 25), 32);
         return Files.createDirectory(
