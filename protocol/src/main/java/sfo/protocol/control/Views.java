@@ -222,11 +222,13 @@ public final class Views {
     public record EvidenceView(String channel, String finding, String detail) {}
 
     /**
-     * @param kind {@code failover}, {@code start}, {@code resume} or {@code handover}, followed by {@code , undo} or
-     *     {@code , move} once that has continued the operation
+     * One operation in a group's history.
+     *
+     * @param kind {@code failover}, {@code start}, {@code resume} or {@code handover}; {@code , undo} or {@code , move}
+     *     is appended once an undo or move has continued the operation
      * @param handOverStarted when that undo or move started
      * @param reopened whether the operation may have served clients before something else continued it, such as a
-     *     reboot or an undo that was given up; {@code ended} is then the end of that
+     *     reboot or an undo that was given up; {@code ended} is then the end of that continuation
      * @param moved whether a move has ended it, and the other appliance has started the group
      */
     public record SagaView(
