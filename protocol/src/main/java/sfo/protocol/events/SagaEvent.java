@@ -130,8 +130,8 @@ public sealed interface SagaEvent extends StoredEvent {
     }
 
     /**
-     * A permit is about to be sent. From now on, the receiver may be serving until its answer or a proof shows
-     * otherwise.
+     * A handover permit is about to be sent. From now on, assume that the receiver is serving, until it reports
+     * otherwise or is proved down.
      */
     record Permitted(long ordinal, Claim claim, List<Target> targets, long validMillis, Instant at)
             implements SagaEvent {}
