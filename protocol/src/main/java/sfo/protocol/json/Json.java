@@ -42,7 +42,7 @@ public final class Json {
         return text(value).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** @throws UncheckedIOException if the text is not that kind of value */
+    /** @throws UncheckedIOException if the text is not valid JSON for {@code type} */
     public static <T> T read(String text, Class<T> type) {
         try {
             T value = MAPPER.readValue(text, type);
