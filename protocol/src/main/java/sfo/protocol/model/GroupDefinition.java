@@ -397,7 +397,10 @@ public record GroupDefinition(
         return servers.orElse(ServerSettings.DEFAULT);
     }
 
-    /** The defaults are not stored, so a member of an earlier release can keep the definition. */
+    /**
+     * Returns the next version with these settings. Default settings are not stored, so that members of an earlier
+     * release can still store the definition.
+     */
     public GroupDefinition withServerSettings(ServerSettings changed) {
         return next(draft -> draft.servers = Optional.of(changed).filter(it -> !it.equals(ServerSettings.DEFAULT)));
     }

@@ -9,7 +9,7 @@ public record LeaseExtension(String appliance, String id) {
     /**
      * An extension as one voter has stored it.
      *
-     * @param since by that voter's monotonic clock, which is valid only within {@code boot}
+     * @param since when it was stored, by that voter's monotonic clock, which is valid only within {@code boot}
      */
     public record Stored(LeaseExtension extension, String boot, long since) {}
 }

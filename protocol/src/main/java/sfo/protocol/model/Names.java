@@ -14,7 +14,10 @@ public final class Names {
 
     private static final Pattern SHARE = Pattern.compile("[A-Za-z0-9]([A-Za-z0-9_.-]{0,78}[A-Za-z0-9])?");
     private static final int LONGEST_SMB_SHARE = 255;
-    /** U+FFFD replaces bytes that were not UTF-8. A name of dots would leave its directory through {@code %S}. */
+    /**
+     * Matches what an SMB share name must not contain. U+FFFD marks bytes that were not valid UTF-8. A name such as
+     * ".." would escape from the parent directory in a path that uses {@code %S}.
+     */
     private static final Pattern NOT_IN_SMB_SHARE = Pattern.compile("[\\]/\\\\\\p{Cc}\\p{Cs}\\uFFFD]| {2}|^\\.+$");
 
     private static final Pattern DEVICE = Pattern.compile("[A-Za-z0-9_.:-]{1,15}");
@@ -130,7 +133,10 @@ public final class Names {
         return value;
     }
 
-    /** Accepts any variable: the first release journaled a share before its server rejected the path. */
+    /**
+     * Validates an SMB path from the journal. Any Samba variable is accepted, because the first release could store a
+     * share whose path its server then rejected.
+     */
     static void storedSmbPath(String value) {
         if (value.startsWith("/")
                 || List.of(value.split("/")).contains("..")

@@ -52,7 +52,7 @@ public record NfsClient(String host, Map<String, String> settings) {
             new Word("vers=3", VERSIONS, "3"),
             new Word("vers=4", VERSIONS, "4"));
 
-    /** Options of exports(5) that describe what every export does. */
+    /** Options of exports(5) that are accepted and ignored, because they apply to every export anyway. */
     private static final Set<String> IMPLIED = Set.of("", "sync", "no_subtree_check", "sec=sys");
 
     private static final Pattern RULE = Pattern.compile("([^()]+)(?:\\(([^()]*)\\))?");

@@ -31,7 +31,7 @@ public record NfsExport(Share share, List<NfsClient> rules, Optional<String> v3P
     /** The options that this class decodes. They are not passed to a server. */
     public static final Set<String> OPTIONS = Set.of(RULES, MOUNT_PATH, MOUNT_PATH_V4);
 
-    /** The other options that the kernel server has an equivalent for. */
+    /** The share options, besides {@link #OPTIONS}, that the kernel's NFS server supports. */
     public static final List<String> KERNEL_OPTIONS =
             List.of(NfsClient.SQUASH, NfsClient.ANON_UID, NfsClient.ANON_GID, NfsClient.SECURE, "Disable_ACL");
 

@@ -13,10 +13,10 @@ public record ServerSettings(
         boolean relaxed,
         int nfsLease,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean nfs3Locks) {
-    /** The kernel's NFS server accepts no shorter lease. */
+    /** The minimum NFS lease of the kernel's server, in seconds. */
     public static final int SHORTEST_LEASE = 10;
 
-    /** NFS-Ganesha accepts no longer lease. */
+    /** The maximum NFS lease of NFS-Ganesha, in seconds. */
     public static final int LONGEST_LEASE = 180;
 
     /**

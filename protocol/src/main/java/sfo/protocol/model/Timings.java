@@ -39,7 +39,10 @@ public final class Timings {
     /** Replicas of one group are crash-consistent with each other if their links ended within this time. */
     public static final Duration CONSISTENCY_WINDOW = Duration.ofSeconds(8);
 
-    /** A primary asks for the vote that outdates its replica when a write is unanswered and the link silent this long. */
+    /**
+     * If a write is unanswered and the link is silent for this long, the primary asks the voters to mark its replica as
+     * outdated.
+     */
     public static final Duration SUSPICION = Duration.ofSeconds(2);
 
     /** How long the receiver of a handover permit may use it, counted from its request. */
@@ -48,7 +51,7 @@ public final class Timings {
     /** The interval at which a receiver that is still starting asks for its permit to be extended. */
     public static final Duration PERMIT_RENEWAL = Duration.ofSeconds(5);
 
-    /** How long the giver waits before it considers a permit expired. */
+    /** How long the appliance that issued a permit waits before it considers the permit expired. */
     public static final Duration PERMIT_WAIT = Duration.ofSeconds(17);
 
     /** How long the active appliance may serve after an orderly stop of its agent, if a majority has agreed. */
