@@ -16,7 +16,10 @@ public sealed interface BackupMessage extends PeerMessage {
      */
     record Hello(String producer) implements BackupMessage {}
 
-    /** Names the receiver's newest backup that the sender has stored and verified. Sent after a hello or a transfer. */
+    /**
+     * Tells a peer which of its backups is the newest that has been stored and verified here. Sent after a hello or a
+     * transfer.
+     */
     record Holds(Optional<Copy> newest) implements BackupMessage {}
 
     record Copy(long epoch, long sequence, String sha256) {}

@@ -73,7 +73,7 @@ public sealed interface GroupMessage extends PeerMessage {
             autoStopped = Objects.requireNonNullElse(autoStopped, "");
         }
 
-        /** With the fields of version 0.2.0. */
+        /** The constructor of version 0.2.0, kept for compatibility. */
         public Beat(
                 String from,
                 String group,
@@ -115,7 +115,7 @@ public sealed interface GroupMessage extends PeerMessage {
                     false);
         }
 
-        /** With the fields of version 0.1.0. */
+        /** The constructor of version 0.1.0, kept for compatibility. */
         public Beat(
                 String from,
                 String group,

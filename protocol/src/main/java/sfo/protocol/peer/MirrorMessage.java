@@ -106,8 +106,8 @@ public sealed interface MirrorMessage extends PeerMessage {
     /**
      * Asks an up-to-date replica to adopt the volume's new size. {@link ReplicaResized} is the answer.
      *
-     * @param link the link that the primary has just ended, with its writes paused; empty only asks whether the receiver
-     *     has stored the new size
+     * @param link the link that the primary has just ended, with its writes paused; if empty, the message only asks
+     *     whether the receiver has stored the new size
      */
     record ResizeReplica(String from, String group, String id, Volume volume, Claim claim, Optional<String> link)
             implements MirrorMessage {}

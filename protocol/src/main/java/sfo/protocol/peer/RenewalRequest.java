@@ -16,7 +16,9 @@ public record RenewalRequest(String publicKey) {
     }
 
     /**
-     * @param certificate Base64 of its DER encoding; empty if refused
+     * The issuer's response.
+     *
+     * @param certificate the new certificate, as Base64 of its DER encoding; empty if refused
      * @param authority the CA's certificate, in the same form
      * @param refusal empty if the certificate was issued
      */
