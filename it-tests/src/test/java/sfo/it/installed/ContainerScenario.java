@@ -26,7 +26,7 @@ abstract class ContainerScenario extends Scenario {
         cluster.members().forEach(Node::boot);
     }
 
-    /** Follows the page until a serves its share, and starts the writer. */
+    /** Runs the manual page's commands until appliance a serves its share, and starts the writer. */
     final void createShare() {
         page.runThrough("sfo share create", cluster, client());
         writer = KernelClient.boot(cluster, 1).mount(Protocol.SMB, "docs").start(Program.CREATE);
