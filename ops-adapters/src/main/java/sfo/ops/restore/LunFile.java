@@ -107,7 +107,7 @@ record LunFile(Path root, Path path) {
             }
             byTime.put(Files.getLastModifiedTime(entry), entry);
         }
-        // A replica made of snapshots has other inodes. There, the served file is the one that was written last.
+        // Snapshot replication changes inode numbers, so no link matched. Use the most recently written file.
         return byTime.isEmpty() || (Files.exists(path) && byTime.lastKey().equals(Files.getLastModifiedTime(path)))
                 ? Optional.empty()
                 : FileId.of(byTime.lastEntry().getValue());
