@@ -8,6 +8,7 @@
 
 #include <fcntl.h>
 #include <pthread.h>
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -75,6 +76,22 @@ int pthread_mutex_lock(pthread_mutex_t *mutex) {
     if (run.source || run.batch) end_run();
     return REAL(pthread_mutex_lock)(mutex);
 }
+
+/* O_SYNC would also commit the file's timestamps for each write, which doubles the flushes. tgtd cannot ask for O_DSYNC. */
+int open(const char *path, int flags, ...) {
+    va_list rest;
+    va_start(rest, flags);
+    mode_t mode = flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(rest, mode_t) : 0;
+    va_end(rest);
+    return REAL(open)(path, flags & O_SYNC ? (flags & ~O_SYNC) | O_DSYNC : flags, mode);
+}
+__typeof__(open) open64 __attribute__((alias("open"), copy(open)));
+
+/* Called instead of open by programs that were built with _FORTIFY_SOURCE. */
+int __open_2(const char *path, int flags) {
+    return open(path, flags, 0);
+}
+__typeof__(__open_2) __open64_2 __attribute__((alias("__open_2"), copy(__open_2)));
 
 /* Not every file system applies O_SYNC to punching a hole. */
 int fallocate(int fd, int mode, off_t offset, off_t size) {
