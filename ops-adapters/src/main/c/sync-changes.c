@@ -2,9 +2,13 @@
  * Makes smbd and ganesha.nfsd flush each change to a file or directory before they acknowledge it (ADR 0010).
  *
  * A replaced function calls the C library, then fsync on what the call changed, and fails if either fails. The writes
- * of NFS-Ganesha (pwritev) are left alone, because NFS has its own protocol for them.
+ * of NFS-Ganesha (pwritev) are left alone, because NFS has its own protocol for them. So are the changes in
+ * shares with client durability.
  */
-#include "interpose.h"
+#include "commit-metadata.h"
+#include "descriptors.h"
+#include "flush-rules.h"
+#include "shared-flush.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +18,6 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -33,18 +36,8 @@ static struct {
 } pending[8];
 static unsigned pending_count;
 
-static bool is_smbd(void) {
-    return strcmp(program_invocation_short_name, "smbd") == 0;
-}
-
 static bool can_defer(void) {
     return is_smbd() && gettid() == getpid();
-}
-
-static void close_quietly(int fd) {
-    int saved = errno;
-    close(fd);
-    errno = saved;
 }
 
 /* EINVAL means that the descriptor has nothing to flush, as with a pipe. */
@@ -55,9 +48,18 @@ static int flush(int fd) {
     return 0;
 }
 
+/* In the middle of a request, smbd may write to its log, or to its other processes through a Unix socket. */
+static bool may_reach_client(int fd) {
+    int saved = errno, family;
+    bool known = getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &family, &(socklen_t){sizeof family}) == 0;
+    bool internal = known ? family == AF_UNIX : errno == ENOTSOCK;
+    errno = saved;
+    return !internal;
+}
+
 /* The changes have been reported as successful within smbd, so only a lost connection can withdraw them. */
-static void flush_pending(void) {
-    if (!can_defer()) return;
+static void flush_pending(int destination) {
+    if (!can_defer() || pending_count == 0 || !may_reach_client(destination)) return;
     for (unsigned i = 0; i < pending_count; i++) {
         if (flush(pending[i].fd) != 0) {
             fprintf(stderr, "simple-failover: disconnecting an SMB client, because fsync failed: %m\n");
@@ -70,9 +72,9 @@ static void flush_pending(void) {
 
 /*
  * Closing a duplicate releases the process's POSIX locks on the file. Samba has such locks only on its databases, so
- * the functions with which it changes those call flush instead.
+ * the functions with which it changes those call flush_now instead.
  */
-static int flush_before_reply(int fd) {
+static int queue_flush(int fd) {
     struct stat file;
     if (!can_defer() || fstat(fd, &file) != 0) return flush(fd);
     for (unsigned i = 0; i < pending_count; i++) {
@@ -86,72 +88,74 @@ static int flush_before_reply(int fd) {
     return 0;
 }
 
-/* The thread acts as the client's user, who may change what it cannot read. The descriptor is used only to flush. */
-static int open_as_root(int directory, const char *path, int flags) {
-    int fd = REAL(openat)(directory, path, flags | O_CLOEXEC);
-    if (fd < 0 && errno == EACCES) {
-        uid_t user = setfsuid(0);
-        fd = REAL(openat)(directory, path, flags | O_CLOEXEC);
-        setfsuid(user);
-    }
-    return fd;
+static int flush_before_reply(int fd) {
+    return is_exempt(fd) ? 0 : queue_flush(fd);
+}
+
+static int flush_now(int fd) {
+    return is_exempt(fd) ? 0 : flush(fd);
+}
+
+/* Signal handlers write to pipes, and must not read the rules. */
+static bool is_regular(int fd) {
+    struct stat file;
+    return fstat(fd, &file) != 0 || S_ISREG(file.st_mode);
+}
+
+/* Samba ignores a client's flush of a stream that it keeps in an extended attribute, so those are never exempt. */
+static bool may_be_stream(const char *name) {
+    return is_smbd() && strncmp(name, "user.", strlen("user.")) == 0 && strcmp(name, "user.DOSATTRIB") != 0 &&
+           strcmp(name, "user.SAMBA_PAI") != 0;
+}
+
+/*
+ * Whether Samba is recording the time of a write, which no client asked for. SMB counts time in units of 100 ns, so a
+ * finer value is from the server's clock.
+ */
+static bool is_own_timestamp(int fd, const struct timespec times[2]) {
+    struct stat file;
+    return is_smbd() && times[1].tv_nsec < 1000000000 && times[1].tv_nsec % 100 != 0 && fstat(fd, &file) == 0 &&
+           times[0].tv_sec == file.st_atim.tv_sec && times[0].tv_nsec == file.st_atim.tv_nsec;
 }
 
 /*
  * What to flush after a call that takes a path. It is opened before the call, because zfs-fuse flushes only the changes
- * that were made while a file was open. If it cannot be opened, the call usually fails too.
+ * that were made while a file was open. If it cannot be opened, the call is not made, and fails with that error.
  */
 struct target {
     int fd;
-    bool whole_file_system;
+    /* NULL if the change is exempt. */
+    int (*store)(int fd);
 };
 
 static struct target parent_of(int directory, const char *path) {
-    char parent[PATH_MAX];
-    size_t end = strlen(path);
-    while (end > 1 && path[end - 1] == '/') end--;
-    while (end > 0 && path[end - 1] != '/') end--;
-    snprintf(parent, sizeof parent, "%.*s.", (int) end, path);
-    return (struct target){open_as_root(directory, parent, O_RDONLY | O_DIRECTORY), false};
+    return (struct target){open_parent(directory, path), flush_before_reply};
 }
 
-/* For a file that cannot be opened, such as a symbolic link. The kernel knows no path for some NFS file handles. */
-static struct target file_system_of(const char *link, dev_t device) {
-    char path[PATH_MAX] = {0};
-    struct stat parent;
-    int fd = readlink(link, path, sizeof path - 1) > 0 ? parent_of(AT_FDCWD, path).fd : -1;
-    if (fd >= 0 && (fstat(fd, &parent) != 0 || parent.st_dev != device)) {
-        close(fd);
-        fd = -1;
+static struct target find_file(int directory, const char *path, int flags, bool never_exempt) {
+    int follow = flags & AT_SYMLINK_NOFOLLOW ? O_NOFOLLOW : 0;
+    int handle = *path ? open_as_root(directory, path, O_PATH | follow) : fcntl(directory, F_DUPFD_CLOEXEC, 0);
+    if (handle < 0 || (!never_exempt && is_exempt(handle))) return (struct target){handle, NULL};
+    struct target found = {-1, queue_flush};
+    struct stat file;
+    if (fstat(handle, &file) == 0 && (S_ISREG(file.st_mode) || S_ISDIR(file.st_mode))) {
+        char link[32];
+        snprintf(link, sizeof link, "/proc/self/fd/%d", handle);
+        found.fd = open_as_root(AT_FDCWD, link, O_RDONLY | O_NONBLOCK);
     }
-    return (struct target){fd, true};
+    if (found.fd < 0) found = (struct target){open_file_system_of(handle), commit_metadata};
+    close_quietly(handle);
+    return found;
 }
 
 /* The arguments are those of fchownat. */
 static struct target file_at(int directory, const char *path, int flags) {
-    struct target found = {-1, false};
-    int follow = flags & AT_SYMLINK_NOFOLLOW ? O_NOFOLLOW : 0;
-    int handle = *path ? open_as_root(directory, path, O_PATH | follow) : fcntl(directory, F_DUPFD_CLOEXEC, 0);
-    struct stat file;
-    if (handle >= 0 && fstat(handle, &file) == 0) {
-        char link[32];
-        snprintf(link, sizeof link, "/proc/self/fd/%d", handle);
-        if (S_ISREG(file.st_mode) || S_ISDIR(file.st_mode)) {
-            found.fd = open_as_root(AT_FDCWD, link, O_RDONLY | O_NONBLOCK);
-        }
-        if (found.fd < 0) found = file_system_of(link, file.st_dev);
-    }
-    if (handle >= 0) close(handle);
-    return found;
+    return find_file(directory, path, flags, false);
 }
 
 /* Flushes the target of a call that succeeded, and closes it. Returns the call's result, or -1. */
 static int finish(int result, struct target target) {
-    if (target.fd < 0) {
-        if (result >= 0) sync();
-        return result;
-    }
-    if (result >= 0 && (target.whole_file_system ? syncfs(target.fd) : flush_before_reply(target.fd)) != 0) result = -1;
+    if (result >= 0 && target.store && target.store(target.fd) != 0) result = -1;
     close_quietly(target.fd);
     return result;
 }
@@ -174,6 +178,7 @@ static int opened(int fd, int flags) {
 #define REPLACE_ON(changed, name, parameters, arguments) \
     int name parameters {                                \
         struct target target = changed;                  \
+        if (target.fd < 0) return -1;                    \
         return finish(REAL(name) arguments, target);     \
     }
 
@@ -181,7 +186,9 @@ static int opened(int fd, int flags) {
 #define REPLACE_RENAME(from_at, to_at, name, parameters, arguments)       \
     int name parameters {                                                 \
         struct target source = parent_of(from_at, from);                  \
+        if (source.fd < 0) return -1;                                     \
         struct target destination = parent_of(to_at, to);                 \
+        if (destination.fd < 0) return finish(-1, source);                \
         return finish(finish(REAL(name) arguments, destination), source); \
     }
 
@@ -238,7 +245,7 @@ REPLACE_ON(file_at(at, path, flags), fchownat, (int at, const char *path, uid_t 
            (at, path, user, group, flags))
 REPLACE_ON(file_at(at, path, flags), utimensat, (int at, const char *path, const struct timespec times[2], int flags),
            (at, path, times, flags))
-REPLACE_ON(file_at(AT_FDCWD, path, 0), setxattr,
+REPLACE_ON(find_file(AT_FDCWD, path, 0, may_be_stream(name)), setxattr,
            (const char *path, const char *name, const void *value, size_t size, int flags),
            (path, name, value, size, flags))
 REPLACE_ON(file_at(AT_FDCWD, path, 0), removexattr, (const char *path, const char *name), (path, name))
@@ -246,19 +253,33 @@ REPLACE_ON(file_at(AT_FDCWD, path, 0), removexattr, (const char *path, const cha
 /* Attributes by descriptor. */
 REPLACE(int, fchmod, (int fd, mode_t mode), (fd, mode), flush_before_reply(fd))
 REPLACE(int, fchown, (int fd, uid_t user, gid_t group), (fd, user, group), flush_before_reply(fd))
-REPLACE(int, futimens, (int fd, const struct timespec times[2]), (fd, times), flush(fd))
 REPLACE(int, fsetxattr, (int fd, const char *name, const void *value, size_t size, int flags),
-        (fd, name, value, size, flags), flush_before_reply(fd))
+        (fd, name, value, size, flags), may_be_stream(name) ? queue_flush(fd) : flush_before_reply(fd))
 REPLACE(int, fremovexattr, (int fd, const char *name), (fd, name), flush_before_reply(fd))
 
+/* Samba touches its databases without giving times. */
+int futimens(int fd, const struct timespec times[2]) {
+    bool own = times && is_own_timestamp(fd, times);
+    if (REAL(futimens)(fd, times) != 0) return -1;
+    if (own) return 0;
+    return times ? flush_before_reply(fd) : flush_now(fd);
+}
+
 /* Contents. */
-REPLACE(int, ftruncate, (int fd, off_t size), (fd, size), flush(fd))
-ALSO(ftruncate, ftruncate64)
-REPLACE(int, fallocate, (int fd, int mode, off_t offset, off_t size), (fd, mode, offset, size), flush(fd))
-ALSO(fallocate, fallocate64)
-REPLACE(ssize_t, pwrite, (int fd, const void *data, size_t size, off_t offset), (fd, data, size, offset), flush(fd))
+ssize_t pwrite(int fd, const void *data, size_t size, off_t offset) {
+    if (writes_through(fd)) return REAL(pwrite)(fd, data, size, offset);
+    /* A main thread may be that of a new child, which has inherited a held lock. */
+    if (gettid() != getpid() && !is_exempt(fd)) return write_and_share_flush(fd, data, size, offset);
+    ssize_t written = REAL(pwrite)(fd, data, size, offset);
+    return written < 0 || flush_now(fd) != 0 ? -1 : written;
+}
 ALSO(pwrite, pwrite64)
-REPLACE(ssize_t, write, (int fd, const void *data, size_t size), (fd, data, size), is_smbd() && flush(fd))
+
+REPLACE(int, ftruncate, (int fd, off_t size), (fd, size), flush_now(fd))
+ALSO(ftruncate, ftruncate64)
+REPLACE(int, fallocate, (int fd, int mode, off_t offset, off_t size), (fd, mode, offset, size), flush_now(fd))
+ALSO(fallocate, fallocate64)
+REPLACE(ssize_t, write, (int fd, const void *data, size_t size), (fd, data, size), is_smbd() && is_regular(fd) && flush_now(fd))
 REPLACE(ssize_t, copy_file_range, (int from, off_t *from_offset, int to, off_t *offset, size_t size, unsigned flags),
         (from, from_offset, to, offset, size, flags), flush_before_reply(to))
 
@@ -272,11 +293,11 @@ int ioctl(int fd, unsigned long request, ...) {
 
 /* The two functions with which smbd replies. */
 ssize_t sendmsg(int socket, const struct msghdr *message, int flags) {
-    flush_pending();
+    flush_pending(socket);
     return REAL(sendmsg)(socket, message, flags);
 }
 
 ssize_t writev(int fd, const struct iovec *parts, int count) {
-    flush_pending();
+    flush_pending(fd);
     return REAL(writev)(fd, parts, count);
 }

@@ -1,0 +1,82 @@
+/* Stores a change to a file that cannot be opened for fsync, such as a symbolic link, without other files' data. */
+#ifndef SFO_COMMIT_METADATA_H
+#define SFO_COMMIT_METADATA_H
+
+#include "descriptors.h"
+
+#include <linux/btrfs.h>
+#include <linux/magic.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/statvfs.h>
+#include <sys/vfs.h>
+
+static long mount_id(int fd) {
+    struct statx file;
+    bool known = statx(fd, "", AT_EMPTY_PATH, STATX_MNT_ID, &file) == 0 && file.stx_mask & STATX_MNT_ID;
+    return known ? (long) file.stx_mnt_id : -1;
+}
+
+/* Decodes the octal escapes of proc_pid_mountinfo(5) in place. */
+static char *unescape(char *text) {
+    char *to = text;
+    for (const char *from = text; *from; to++) {
+        unsigned code;
+        bool escaped = strnlen(from, 4) == 4 && sscanf(from, "\\%3o", &code) == 1;
+        *to = escaped ? (char) code : *from;
+        from += escaped ? 4 : 1;
+    }
+    *to = '\0';
+    return text;
+}
+
+static int open_mount_point(long mount) {
+    FILE *mounts = fopen("/proc/self/mountinfo", "re");
+    if (!mounts) return -1;
+    int fd = -1;
+    char *line = NULL, *point;
+    for (size_t capacity = 0; fd < 0 && getline(&line, &capacity, mounts) > 0;) {
+        if (atol(line) != mount || sscanf(line, "%*s %*s %*s %*s %ms", &point) != 1) continue;
+        fd = open_as_root(AT_FDCWD, unescape(point), O_RDONLY | O_DIRECTORY);
+        free(point);
+    }
+    free(line);
+    fclose(mounts);
+    return fd;
+}
+
+static int keep_if_on(long mount, int fd) {
+    if (fd >= 0 && mount >= 0 && mount_id(fd) == mount) return fd;
+    if (fd >= 0) close(fd);
+    errno = EIO;
+    return -1;
+}
+
+/* Opens a directory for commit_metadata. The root is preferred, because clients cache a directory by its ctime. */
+static int open_file_system_of(int handle) {
+    char path[PATH_MAX];
+    long mount = mount_id(handle);
+    int root = keep_if_on(mount, open_mount_point(mount));
+    return root < 0 && path_of(handle, path) ? keep_if_on(mount, open_parent(AT_FDCWD, path)) : root;
+}
+
+static int commit_metadata(int directory) {
+    struct statfs system;
+    if (fstatfs(directory, &system) != 0) return -1;
+    if (system.f_type == BTRFS_SUPER_MAGIC) {
+        __u64 transaction;
+        if (REAL(ioctl)(directory, BTRFS_IOC_START_SYNC, &transaction) != 0) return -1;
+        if (REAL(ioctl)(directory, BTRFS_IOC_WAIT_SYNC, &transaction) != 0 || fstatfs(directory, &system) != 0) return -1;
+        /* Not every kernel reports a failed commit here, but each makes the file system read-only. */
+        if (!(system.f_flags & ST_RDONLY)) return 0;
+        errno = EIO;
+        return -1;
+    }
+    /* These journals commit in order, so it is enough to flush a later change. This one sets only the ctime. */
+    bool ordered = system.f_type == EXT4_SUPER_MAGIC || system.f_type == XFS_SUPER_MAGIC;
+    if (ordered && REAL(fchown)(directory, -1, -1) == 0) return fsync(directory);
+    /* ZFS commits its log either for one open file or for the whole dataset. */
+    return syncfs(directory);
+}
+
+#endif
