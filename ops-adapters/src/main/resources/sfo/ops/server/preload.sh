@@ -10,5 +10,5 @@ for library in "${0%/*}"/*.so; do
         LD_PRELOAD="$LD_PRELOAD /run/${library##*/}"
     fi
 done
-export LD_PRELOAD
+export LD_PRELOAD SFO_FLUSH_RULES="${0%/*}/flush-rules"
 exec "$@"

@@ -47,6 +47,8 @@ public enum Feature {
     DRBD_ENGINE,
     /** The agent accepts a lease that {@linkplain Lease#isShort is short}, and confirms it at once. */
     SHORT_LEASE,
+    /** The agent stores and applies {@link Durability#CLIENT} and {@link Durability#OPTION}. */
+    CLIENT_DURABILITY,
     /** The agent accepts {@link ContinuousShares#OPTION}. */
     CONTINUOUS_SHARES,
     /** The agent accepts a LUN that {@linkplain Lun#needsImportSupport has the number 0 or another server's serial}. */

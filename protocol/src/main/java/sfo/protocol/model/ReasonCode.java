@@ -407,6 +407,16 @@ public enum ReasonCode {
             "The group is set to `--durability relaxed`, so a power cut can lose acknowledged changes other than writes",
             "Run `sfo group set GROUP --durability strict`",
             Weight.WARNS),
+    DURABILITY_CLIENT(
+            Area.HOST,
+            "The group or a share is set to `--durability client`, so a power cut can lose what clients have not flushed",
+            "Accept that, or set `--durability strict`; see [Durability](../storage/durability.md)",
+            Weight.WARNS),
+    DURABILITY_OVERRIDDEN(
+            Area.HOST,
+            "A share with client durability is served strictly, because it overlaps a strict share or the kernel NFS server exports it",
+            "Give the share its own directory, or use NFS-Ganesha",
+            Weight.WARNS),
     RESERVATIONS_NOT_KEPT(
             Area.HOST,
             "iSCSI initiators have registered for persistent reservations that a move or a failover drops",

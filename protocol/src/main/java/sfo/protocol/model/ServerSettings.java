@@ -8,11 +8,13 @@ import com.fasterxml.jackson.annotation.JsonInclude;
  * @param relaxed whether the servers may acknowledge changes other than writes before they are stored
  * @param nfsLease how long an NFSv4 client can be silent without losing its locks, in seconds
  * @param nfs3Locks whether NFSv3 clients can lock files. It is turned on when a group is created
+ * @param clientDurability whether the servers store a change at once only if the client asks for that
  */
 public record ServerSettings(
         boolean relaxed,
         int nfsLease,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean nfs3Locks) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean nfs3Locks,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean clientDurability) {
     /** The minimum NFS lease of the kernel's server, in seconds. */
     public static final int SHORTEST_LEASE = 10;
 
@@ -35,15 +37,30 @@ public record ServerSettings(
         this(relaxed, nfsLease, false);
     }
 
+    public ServerSettings(boolean relaxed, int nfsLease, boolean nfs3Locks) {
+        this(relaxed, nfsLease, nfs3Locks, false);
+    }
+
+    public Durability durability() {
+        if (relaxed) {
+            return Durability.RELAXED;
+        }
+        return clientDurability ? Durability.CLIENT : Durability.STRICT;
+    }
+
+    public ServerSettings withDurability(Durability changed) {
+        return new ServerSettings(changed == Durability.RELAXED, nfsLease, nfs3Locks, changed == Durability.CLIENT);
+    }
+
     public ServerSettings withNfs3Locks(boolean changed) {
-        return new ServerSettings(relaxed, nfsLease, changed);
+        return new ServerSettings(relaxed, nfsLease, changed, clientDurability);
     }
 
     public ServerSettings withRelaxed(boolean changed) {
-        return new ServerSettings(changed, nfsLease, nfs3Locks);
+        return withDurability(changed ? Durability.RELAXED : Durability.STRICT);
     }
 
     public ServerSettings withNfsLease(int seconds) {
-        return new ServerSettings(relaxed, seconds, nfs3Locks);
+        return new ServerSettings(relaxed, seconds, nfs3Locks, clientDurability);
     }
 }

@@ -48,6 +48,11 @@ public record Share(
         return (!readOnly || options.containsKey("write list")) && !path.contains("%");
     }
 
+    /** Whether some client may be allowed to change something in the share. */
+    public boolean allowsChanges() {
+        return !readOnly || options.containsKey("write list") || options.containsKey(NfsExport.RULES);
+    }
+
     /** The shared directory, relative to the volume's root. For a path such as {@code homes/%S}, its fixed part. */
     public String directory() {
         if (path.isEmpty()) {

@@ -9,6 +9,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.DrillSchedule;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Health;
@@ -32,6 +33,10 @@ final class StoredProtection {
                 .withUnits(List.of("postgresql@15-main.service"));
         ServerSettings settings = new ServerSettings(true, 30);
         Map<String, Object> all = new TreeMap<>(ofTheVote());
+        all.put(
+                "group-event.defined.client-durability",
+                new GroupEvent.Defined(
+                        1, Stored.GROUP.withServerSettings(settings.withDurability(Durability.CLIENT)), Stored.AT));
         all.put(
                 "group-event.defined.nfs3-locks",
                 new GroupEvent.Defined(1, Stored.GROUP.withServerSettings(settings.withNfs3Locks(true)), Stored.AT));

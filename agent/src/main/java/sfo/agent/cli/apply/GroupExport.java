@@ -9,6 +9,7 @@ import sfo.agent.rules.definition.GroupSetting;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.ContinuousShares;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.Engine;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
@@ -134,6 +135,7 @@ public final class GroupExport {
             options.remove(NfsExport.RULES);
         }
         options.remove(ContinuousShares.OPTION);
+        options.remove(Durability.OPTION);
         return new Entry()
                 .put("name", share.name())
                 .put("protocol", share.protocol())
@@ -142,6 +144,7 @@ public final class GroupExport {
                 .put("read-only", share.readOnly())
                 .put("guest", share.guest())
                 .put("continuous", ContinuousShares.isOne(share))
+                .put("durability", share.options().getOrDefault(Durability.OPTION, ""))
                 .put("clients", inline ? rules : share.clients())
                 .put("options", options);
     }

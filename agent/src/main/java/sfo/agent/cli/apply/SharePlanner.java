@@ -14,6 +14,7 @@ import sfo.agent.cli.apply.ApplyPlan.Action;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.config.load.Section;
 import sfo.protocol.model.ContinuousShares;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
@@ -95,6 +96,9 @@ record SharePlanner(ApplyPlan plan) {
         if (Values.flag(object, "continuous").orElse(false)) {
             options.put(ContinuousShares.OPTION, "yes");
         }
+        object.value("durability", Values.word("strict", "client", Durability.INHERITED))
+                .filter(value -> !value.equals(Durability.INHERITED))
+                .ifPresent(value -> options.put(Durability.OPTION, value));
         List<Share> read = new ArrayList<>();
         plan.ifValid(
                 object,

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import sfo.protocol.model.ContinuousShares;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Share;
@@ -28,6 +29,7 @@ public final class ShareAccess {
             "veto files",
             "vfs objects",
             "previous versions",
+            Durability.OPTION,
             NfsClient.SQUASH,
             NfsClient.ANON_UID,
             NfsClient.ANON_GID,

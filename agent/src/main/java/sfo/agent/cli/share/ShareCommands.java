@@ -21,6 +21,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.ContinuousShares;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
@@ -42,6 +43,10 @@ final class ShareCommands extends CommandGroup {
     private static final String CONTINUOUS =
             "Keep SMB clients' open files and locks through a move or a failover. Opening a file becomes much slower."
                     + " Needs Samba 4.25 on every member. The group's first and last such share restart its SMB server.";
+
+    private static final String DURABILITY =
+            "Choose which changes survive a power cut: all (strict), or only what the client flushed (client), which is faster."
+                    + " A new share follows its group's setting (group).";
 
     abstract static class OnShare extends Subcommand {
         @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
@@ -150,6 +155,9 @@ final class ShareCommands extends CommandGroup {
         @Option(names = "--continuous", negatable = true, description = CONTINUOUS)
         boolean continuous;
 
+        @Option(names = "--durability", paramLabel = "strict|client|group", description = DURABILITY)
+        String durability = Durability.INHERITED;
+
         @Option(
                 names = "--client",
                 paramLabel = "CLIENT",
@@ -185,6 +193,9 @@ final class ShareCommands extends CommandGroup {
             List<String> allowed = clients(protocol, clients, readOnly, derived);
             derived.values().removeIf(String::isEmpty);
             options.putAll(derived);
+            if (!durability.equals(Durability.INHERITED)) {
+                options.put(Durability.OPTION, durability);
+            }
             if (continuous) {
                 options.put(ContinuousShares.OPTION, "yes");
             }
@@ -269,6 +280,10 @@ final class ShareCommands extends CommandGroup {
         @Nullable
         Boolean continuous;
 
+        @Option(names = "--durability", paramLabel = "strict|client|group", description = DURABILITY)
+        @Nullable
+        String durability;
+
         @Option(
                 names = "--client",
                 paramLabel = "CLIENT",
@@ -301,12 +316,16 @@ final class ShareCommands extends CommandGroup {
             Optional<Boolean> only = readOnly || readWrite ? Optional.of(readOnly) : Optional.empty();
             Optional<List<String>> given = everyone ? Optional.of(List.of()) : Optional.ofNullable(clients);
             given.ifPresent(this::checkSyntax);
+            if (durability != null) {
+                options.put(Durability.OPTION, durability.equals(Durability.INHERITED) ? "" : durability);
+            }
             if (continuous != null) {
                 options.put(ContinuousShares.OPTION, continuous ? "yes" : "");
             }
             if (only.isEmpty() && given.isEmpty() && guest == null && options.isEmpty() && export.isEmpty()) {
-                throw new Session.Usage("nothing to change: expected --read-only, --read-write, --guest, --no-guest,"
-                        + " --continuous, --no-continuous, --client, --everyone, --mount-path or --option");
+                throw new Session.Usage(
+                        "nothing to change: expected --read-only, --read-write, --guest, --no-guest,"
+                                + " --continuous, --no-continuous, --durability, --client, --everyone, --mount-path or --option");
             }
             List<Share> named = named(known(group));
             Share.Protocol protocol = protocol(named);

@@ -1,7 +1,10 @@
 package sfo.agent.rules.definition;
 
 import java.util.List;
+import java.util.Optional;
+import sfo.agent.rules.readiness.MixedShares;
 import sfo.protocol.model.ContinuousShares;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Share;
@@ -38,6 +41,12 @@ final class ContinuousRules {
                     "continuous share",
                     share.name(),
                     "an SMB share; NFS clients reclaim their open files without --continuous");
+        }
+        if (Durability.setOn(share).equals(Optional.of(Durability.CLIENT))) {
+            throw new Invalid(
+                    "durability of continuous SMB share " + share.name(),
+                    Durability.CLIENT.word(),
+                    "strict, because its clients would not notice that a failover lost their writes; use --durability strict or --no-continuous");
         }
         ContinuousShares.conflictingOption(share).ifPresent(key -> {
             throw new Invalid(

@@ -17,6 +17,7 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Domain;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
@@ -400,7 +401,7 @@ public final class DefinitionRules {
             }
             shares.add(share);
         }
-        return ShareLimits.sendable(NfsExports.checked(ContinuousRules.checked(d.withShares(List.copyOf(shares)))));
+        return checkedShares(d.withShares(List.copyOf(shares)));
     }
 
     /**
@@ -463,7 +464,12 @@ public final class DefinitionRules {
                         c.clients().orElse(s.clients()),
                         s.id(),
                         options));
-        return ShareLimits.sendable(NfsExports.checked(ContinuousRules.checked(d.withShares(List.copyOf(shares)))));
+        return checkedShares(d.withShares(List.copyOf(shares)));
+    }
+
+    private static GroupDefinition checkedShares(GroupDefinition group) {
+        group.shares().forEach(Durability::setOn);
+        return ShareLimits.sendable(NfsExports.checked(ContinuousRules.checked(group)));
     }
 
     public static GroupDefinition withoutShare(GroupDefinition d, Share.Protocol protocol, String name) {

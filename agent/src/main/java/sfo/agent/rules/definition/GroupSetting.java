@@ -2,6 +2,7 @@ package sfo.agent.rules.definition;
 
 import java.time.ZonedDateTime;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -9,6 +10,7 @@ import java.util.stream.Stream;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.DrillSchedule;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.ServerSettings;
@@ -39,12 +41,12 @@ public enum GroupSetting {
                             : Optional.of(new DrillSchedule(value, now.getZone().getId(), now.toInstant())))),
     DURABILITY(
             "durability",
-            new SettingType.Choice(List.of("strict", "relaxed")),
+            new SettingType.Choice(List.of("strict", "relaxed", "client")),
             "strict",
-            "With strict, every SMB and NFS change is stored before it is acknowledged. With relaxed, only writes are, which is faster for small files. A change restarts the servers.",
-            group -> group.serverSettings().relaxed() ? "relaxed" : "strict",
-            (group, value, now) ->
-                    group.withServerSettings(group.serverSettings().withRelaxed(value.equals("relaxed")))),
+            "Choose which SMB and NFS changes survive a power cut: all (strict), only writes (relaxed), or only what the client flushed (client), which is the fastest. A change to or from relaxed restarts the servers.",
+            group -> group.serverSettings().durability().word(),
+            (group, value, now) -> group.withServerSettings(
+                    group.serverSettings().withDurability(Durability.valueOf(value.toUpperCase(Locale.ROOT))))),
     NFS_LEASE(
             "nfs-lease",
             new SettingType.Seconds(ServerSettings.SHORTEST_LEASE, ServerSettings.LONGEST_LEASE),

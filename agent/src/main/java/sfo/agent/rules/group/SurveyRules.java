@@ -74,6 +74,7 @@ public final class SurveyRules {
         reasons.addAll(ExposureRules.of(group));
         reasons.addAll(NfsHandleRules.warnings(group));
         reasons.addAll(ClientRules.durability(group));
+        reasons.addAll(ClientRules.overriddenDurability(group));
         reasons.removeIf(ClientRules::isOnlyForHandover);
         reasons.addAll(MaintenanceRules.warnings(group, known.state().claim().appliance()));
         return List.copyOf(reasons);

@@ -2,6 +2,8 @@ package sfo.agent.rules.readiness;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Reason;
@@ -11,6 +13,8 @@ import sfo.protocol.model.Volume;
 
 /** Warns of what clients can lose in a failover or a move. */
 public final class ClientRules {
+    private static final int LISTED = 5;
+
     private ClientRules() {}
 
     /** The cases in which a server acknowledges a change before it is stored (ADR 0010). */
@@ -22,6 +26,7 @@ public final class ClientRules {
                             + " changes other than writes, such as a rename or a server-side copy.",
                     "run on the active appliance: sfo group set " + group.name() + " --durability strict"));
         }
+        reasons.addAll(clientDurability(group));
         for (Volume volume : group.volumes()) {
             if (group.byKernel().contains(KernelServer.NFS)
                     && volume.fileSystem() == Volume.FileSystem.BTRFS
@@ -34,6 +39,72 @@ public final class ClientRules {
             }
         }
         return reasons;
+    }
+
+    private static List<Reason> clientDurability(GroupDefinition group) {
+        String loss =
+                " set to --durability client. A power cut or a crash can lose the SMB and NFS changes that clients have not flushed.";
+        if (group.serverSettings().clientDurability()) {
+            return List.of(ReasonCode.DURABILITY_CLIENT.warns(
+                    "Group " + group.name() + " is" + loss,
+                    "if that is not acceptable, run on the active appliance: sfo group set " + group.name()
+                            + " --durability strict"));
+        }
+        List<String> names = sharesWith(Durability.CLIENT, group)
+                .filter(share -> !isKernelExport(share, group))
+                .map(Share::name)
+                .toList();
+        return names.isEmpty()
+                ? List.of()
+                : List.of(ReasonCode.DURABILITY_CLIENT.warns(
+                        "Group " + group.name() + " has shares (" + abbreviated(names) + ") that are" + loss,
+                        "if that is not acceptable, run for each: sfo share set " + group.name()
+                                + " NAME --durability strict"));
+    }
+
+    /** The cases in which client durability does not make a share faster. */
+    public static List<Reason> overriddenDurability(GroupDefinition group) {
+        List<Reason> reasons = new ArrayList<>();
+        for (Share.Protocol protocol : Share.Protocol.values()) {
+            List<Share> fast = sharesWith(Durability.CLIENT, group)
+                    .filter(share -> share.protocol() == protocol)
+                    .toList();
+            if (fast.isEmpty()) {
+                continue;
+            }
+            List<String> overlapping = MixedShares.among(
+                    sharesWith(Durability.STRICT, group)
+                            .filter(share -> share.protocol() == protocol)
+                            .toList(),
+                    fast);
+            if (isKernelExport(fast.get(0), group)) {
+                reasons.add(ReasonCode.DURABILITY_OVERRIDDEN.warns(
+                        "Client durability does not speed up the exports of group " + group.name()
+                                + ", because the kernel NFS server has no such mode.",
+                        "serve the exports with NFS-Ganesha, or set them to --durability strict"));
+            } else if (!overlapping.isEmpty()) {
+                reasons.add(ReasonCode.DURABILITY_OVERRIDDEN.warns(
+                        "Strict " + protocol + " shares of group " + group.name() + " (" + abbreviated(overlapping)
+                                + ") overlap shares with client durability. Every change to their common files is flushed.",
+                        "give the shares separate directories, or the same --durability"));
+            }
+        }
+        return reasons;
+    }
+
+    private static Stream<Share> sharesWith(Durability durability, GroupDefinition group) {
+        return group.shares().stream()
+                .filter(share -> share.allowsChanges() && Durability.of(share, group.serverSettings()) == durability);
+    }
+
+    private static boolean isKernelExport(Share share, GroupDefinition group) {
+        return share.protocol() == Share.Protocol.NFS && group.byKernel().contains(KernelServer.NFS);
+    }
+
+    private static String abbreviated(List<String> names) {
+        return names.size() <= LISTED
+                ? String.join(", ", names)
+                : String.join(", ", names.subList(0, LISTED)) + " and " + (names.size() - LISTED) + " more";
     }
 
     private static boolean isWritableExport(Share share, Volume volume) {

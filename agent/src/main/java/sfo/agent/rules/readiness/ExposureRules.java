@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
@@ -59,6 +60,7 @@ public final class ExposureRules {
             Map<String, String> options = new TreeMap<>(share.options());
             options.remove("comment");
             options.keySet().removeAll(NfsExport.OPTIONS);
+            options.remove(Durability.OPTION);
             List<NfsClient> rules =
                     share.protocol() == Share.Protocol.NFS ? NfsExport.of(share).rules() : List.of();
             List<String> clients = rules.isEmpty()

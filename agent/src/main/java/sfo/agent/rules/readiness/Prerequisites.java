@@ -17,6 +17,7 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Destination;
 import sfo.protocol.model.Domain;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
@@ -157,6 +158,11 @@ public final class Prerequisites {
         group.units().forEach(unit -> used.put(Feature.UNITS, "the systemd units of a group"));
         if (!group.serverSettings().withNfs3Locks(false).equals(ServerSettings.DEFAULT)) {
             used.put(Feature.SERVER_SETTINGS, "--durability and --nfs-lease");
+        }
+        if (group.serverSettings().clientDurability()) {
+            used.put(Feature.CLIENT_DURABILITY, "--durability client");
+        } else if (group.shares().stream().anyMatch(share -> share.options().containsKey(Durability.OPTION))) {
+            used.put(Feature.CLIENT_DURABILITY, "--durability for a share");
         }
         if (group.serverSettings().nfs3Locks()) {
             used.put(Feature.NFS3_LOCKS, "the group setting --nfs3-locks on");

@@ -18,6 +18,7 @@ import sfo.ops.server.MountTable;
 import sfo.ops.server.ShareDirectories;
 import sfo.ops.share.nfs.NameService.Host;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.NfsExports;
@@ -200,6 +201,8 @@ public record KernelExports(List<Export> all) {
     private static String rights(Share share, int fsid, Map<String, String> settings) throws HostException {
         Map<String, String> options = new TreeMap<>(share.options());
         options.keySet().removeAll(NfsExport.OPTIONS);
+        // Exports are always "sync", because "async" also ignores the flushes that clients ask for.
+        options.remove(Durability.OPTION);
         new TreeMap<>(settings).forEach((key, value) -> {
             if (!key.equals(NfsClient.ACCESS)) {
                 options.put(key, value);

@@ -15,8 +15,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import sfo.ops.api.HostException;
+import sfo.ops.server.FlushRules;
 import sfo.ops.server.ShareDirectories;
 import sfo.ops.share.nfs.NameService.Host;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
@@ -94,6 +96,7 @@ public final class NfsConf {
         for (Block block : blocks) {
             export(out, server, block, mixed.contains(block.export.share().name()), addresses);
         }
+        out.append(FlushRules.render(server.settings(), server.shares(), server.mounts(), server.state()));
         return new Rendered(out.toString(), exports(blocks));
     }
 
@@ -210,6 +213,7 @@ public final class NfsConf {
         out.append(mixed ? "    Attr_Expiration_Time = 0;\n" : "");
         TreeMap<String, String> options = new TreeMap<>(share.options());
         options.remove(NfsLocks.OPTION); // NfsGlobals renders it.
+        options.remove(Durability.OPTION);
         options.putIfAbsent("Squash", "Root_Squash");
         options.keySet().removeAll(NfsExport.OPTIONS);
         String allowed =

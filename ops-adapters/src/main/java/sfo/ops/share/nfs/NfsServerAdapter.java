@@ -20,6 +20,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
+import sfo.ops.server.FlushRules;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
@@ -199,8 +200,10 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
                 && NfsConf.isReloadable(loaded, unmoved)
                 && NfsConf.isReloadable(unmoved, config)
                 && !lostMonitor(server, config)
+                && !FlushRules.needRestart(server, config)
                 && showExports(server, call).ok()
                 && servers.hiddenFrom(server, seen).isEmpty();
+        FlushRules.suspend(exec, server, loaded, config, resource.mounts().values(), call);
         Call rest = call;
         if (!inPlace) {
             rest = start(resource, server, config, seen, call);
@@ -216,6 +219,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             rest = reload(server, config, unmoved.equals(loaded) ? call : reload(server, unmoved, call));
         }
         awaitExports(server, exports, rest);
+        FlushRules.update(server, config);
         RunFiles.write(server.file(LOADED), config);
     }
 
@@ -273,6 +277,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         finishRequests(server, call);
         stop(server, call);
         RunFiles.write(server.file(CONF), config);
+        FlushRules.install(server, config);
         RunFiles.write(server.file("dbus.conf"), bus(server));
         String script = servers.script("nfs-server.sh", server).toString();
         Path state = Path.of(resource.state());

@@ -14,12 +14,15 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 import sfo.ops.api.HostException;
+import sfo.ops.server.FlushRules;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.SmbVariables;
@@ -41,7 +44,7 @@ public final class SmbConf {
     private SmbConf() {}
 
     /**
-     * Writes are flushed also for clients that never ask for it: by {@link Preload#SYNC_CHANGES}, or else by
+     * Except with client durability, every write is flushed: by {@link Preload#SYNC_CHANGES}, or else by
      * {@code sync always}. A share that NFS clients reach too grants no leases, because Samba would not break them.
      *
      * @param folder the server's runtime directory
@@ -58,7 +61,9 @@ public final class SmbConf {
         }
         StringBuilder out = new StringBuilder();
         out.append("# Made by simple-failover for group ").append(server.group());
-        out.append("; changes are lost. See: sfo share\n[global]\n");
+        out.append("; changes are lost. See: sfo share\n");
+        out.append(FlushRules.render(server.settings(), server.shares(), server.mounts(), server.state()));
+        out.append("[global]\n");
         Map<String, Object> global = new LinkedHashMap<>();
         global.put("netbios name", netbiosName(server.group()));
         global.put("workgroup", "WORKGROUP");
@@ -68,8 +73,9 @@ public final class SmbConf {
         global.put("disable netbios", "yes");
         global.put("smb ports", "445");
         global.put("map to guest", "Bad User");
-        boolean synced = server.settings().filter(it -> !it.relaxed()).isPresent();
-        global.put("sync always", synced ? "no" : "yes");
+        boolean synced = FlushRules.needLibrary(server.settings(), server.shares());
+        boolean relaxed = server.settings().map(ServerSettings::relaxed).orElse(true);
+        global.put("sync always", relaxed ? "yes" : "no");
         global.put("strict sync", "yes");
         global.put("kernel oplocks", "no");
         global.put("load printers", "no");
@@ -105,6 +111,9 @@ public final class SmbConf {
                 .toList();
         for (Share share : sorted) {
             share(out, share, path(share, server.mounts()));
+            if (relaxed && Durability.setOn(share).isPresent()) {
+                line(out, "sync always", "no");
+            }
             if (mixed.contains(share.name())) {
                 line(out, "oplocks", "no");
                 line(out, "level2 oplocks", "no");
@@ -182,7 +191,9 @@ public final class SmbConf {
             line(out, "hosts allow", String.join(" ", ShareDirectories.clients(share)));
         }
         new TreeMap<>(share.options()).forEach((key, value) -> {
-            if (!SmbOptions.SERVER_WIDE.contains(key) && !key.equals(SmbModules.PREVIOUS_VERSIONS)) {
+            if (!SmbOptions.SERVER_WIDE.contains(key)
+                    && !key.equals(SmbModules.PREVIOUS_VERSIONS)
+                    && !key.equals(Durability.OPTION)) {
                 line(out, key, value);
             }
         });

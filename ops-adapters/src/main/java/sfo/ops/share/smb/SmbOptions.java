@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 import sfo.ops.server.ShareDirectories;
 import sfo.protocol.model.ContinuousShares;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.SmbVariables;
@@ -139,6 +140,9 @@ public final class SmbOptions {
     /** Throws unless every option of the share is supported, has a valid value and can take effect. */
     static void check(Share share) throws HostException {
         for (Map.Entry<String, String> option : share.options().entrySet()) {
+            if (option.getKey().equals(Durability.OPTION)) {
+                continue;
+            }
             String key = option.getKey();
             ShareDirectories.allowed(share, key, KEYS);
             Optional<String> expected = violation(key, option.getValue(), share.guest());

@@ -14,6 +14,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
+import sfo.ops.server.FlushRules;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
@@ -174,7 +175,9 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         String there = ConfChange.withoutResets(RunFiles.read(server.file(CONF)));
         ConfChange change = new ConfChange(loaded, config);
         boolean running = isFullyRunning(server, loaded);
+        FlushRules.suspend(exec, server, loaded, config, resource.mounts().values(), call);
         if (!running
+                || FlushRules.needRestart(server, config)
                 || change.needsRestart()
                 || !servers.hiddenFrom(server, visibleDirectories(resource)).isEmpty()) {
             if (running) {
@@ -184,6 +187,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
             return false;
         }
         if (loaded.equals(config) && there.equals(config)) {
+            FlushRules.update(server, config);
             return false;
         }
         call.progress().accept("updating the SMB shares of " + server.group() + " without a restart");
@@ -204,6 +208,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (!there.equals(loaded)) {
             disconnectAffected(server, new ConfChange(there, config), call);
         }
+        FlushRules.update(server, config);
         RunFiles.write(server.file(LOADED), config);
         return true;
     }
@@ -230,6 +235,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
     private void start(Server server, String config, SmbServer resource, Call call) throws HostException {
         servers.stop(server, GRACE, call);
         SmbConf.write(server, config);
+        FlushRules.install(server, config);
         List<Preload> libraries = new ArrayList<>(List.of(Preload.DRAIN_CLIENTS, Preload.LINUX_HANDLES));
         List<String> command =
                 new ArrayList<>(DomainMember.isOne(config) ? DomainMember.script(servers, server, "serve") : List.of());

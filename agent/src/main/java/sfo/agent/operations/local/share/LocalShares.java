@@ -124,6 +124,7 @@ public final class LocalShares implements ShareOperations {
                                     ? answer.besides(ExposureRules.involving(after, changed))
                                             .besides(NfsHandleRules.warnings(after.withShares(changed)))
                                             .besides(ClientRules.durability(after.withShares(changed)))
+                                            .besides(ClientRules.overriddenDurability(after))
                                     : answer));
         });
     }

@@ -1,4 +1,4 @@
-package sfo.agent.rules.definition;
+package sfo.agent.rules.readiness;
 
 import java.util.ArrayList;
 import java.util.List;

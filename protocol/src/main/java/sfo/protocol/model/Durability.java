@@ -1,0 +1,41 @@
+package sfo.protocol.model;
+
+import java.util.Locale;
+import java.util.Optional;
+
+/** Which changes an SMB or NFS server stores before it acknowledges them (ADR 0010). */
+public enum Durability {
+    /** Every change. */
+    STRICT,
+    /** Every SMB write, and what the client flushes. */
+    RELAXED,
+    /** What the client flushes or writes through. */
+    CLIENT;
+
+    /** The key in {@link Share#options} that overrides the group's setting. It is not passed to the server. */
+    public static final String OPTION = "durability";
+
+    /** The value with which a share follows its group. It is not stored. */
+    public static final String INHERITED = "group";
+
+    /** @throws Invalid if the share's own setting is neither strict nor client */
+    public static Optional<Durability> setOn(Share share) {
+        return Optional.ofNullable(share.options().get(OPTION)).map(value -> switch (value) {
+            case "strict" -> STRICT;
+            case "client" -> CLIENT;
+            default ->
+                throw new Invalid("durability of share " + share.name(), value, "strict, client or " + INHERITED);
+        });
+    }
+
+    /** The clients of a continuous share do not notice a failover, so it never inherits {@link #CLIENT}. */
+    public static Durability of(Share share, ServerSettings group) {
+        return setOn(share)
+                .orElse(group.durability() == CLIENT && ContinuousShares.isOne(share) ? STRICT : group.durability());
+    }
+
+    /** The name that users type. */
+    public String word() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}
