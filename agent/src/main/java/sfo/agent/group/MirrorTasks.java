@@ -132,7 +132,12 @@ final class MirrorTasks {
         return new Mirror.OtherSide() {
             @Override
             public void begins() throws HostException {
-                askToBegin(opened, volume);
+                askToBegin(opened, volume, opened.target());
+            }
+
+            @Override
+            public void acceptTunnelKey(String publicKey) throws HostException {
+                askToBegin(opened, volume, opened.target().withTunnelKey(publicKey));
             }
 
             @Override
@@ -142,16 +147,15 @@ final class MirrorTasks {
         };
     }
 
-    private void askToBegin(MirrorMessage.TargetOpened opened, Volume volume) throws HostException {
+    private void askToBegin(MirrorMessage.TargetOpened opened, Volume volume, Target target) throws HostException {
         String peer = opened.from();
         CompletableFuture<Optional<String>> answer = new CompletableFuture<>();
-        begun.put(opened.target(), answer);
+        begun.put(target, answer);
         try {
             around.peers()
                     .tell(
                             peer,
-                            new MirrorMessage.Begins(
-                                    around.self(), opened.group(), volume, opened.claim(), opened.target()));
+                            new MirrorMessage.Begins(around.self(), opened.group(), volume, opened.claim(), target));
             Optional<String> refused = answer.get(BEGIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             if (refused.isPresent()) {
                 throw new HostException(peer + " refused: " + refused.get());
@@ -162,7 +166,7 @@ final class MirrorTasks {
             Thread.currentThread().interrupt();
             throw new HostException("the agent is stopping", e);
         } finally {
-            begun.remove(opened.target());
+            begun.remove(target);
         }
     }
 

@@ -63,6 +63,7 @@ final class SettingsReport {
                 .put("mirror-address", settings.mirrorAddress())
                 .put("resync-limit", settings.resyncLimit())
                 .put("default-engine", settings.defaultEngine().word())
+                .put("encrypt-drbd", settings.encryptDrbd())
                 .put("kernel-nbd", settings.kernelNbd())
                 .put("snapshot-every", settings.snapshotEvery().toString())
                 .put("backups.every", settings.backups().every().toString())

@@ -23,6 +23,7 @@ import sfo.protocol.model.Engine;
  * @param joining how further appliances join
  * @param allowedUnits the systemd units that a group may start on this appliance
  * @param defaultEngine what mirrors a new volume on block devices
+ * @param encryptDrbd whether a new DRBD volume of this appliance must be encrypted
  */
 public record Settings(
         String appliance,
@@ -43,9 +44,54 @@ public record Settings(
         Joining joining,
         Monitoring monitoring,
         List<String> allowedUnits,
-        Engine defaultEngine) {
+        Engine defaultEngine,
+        boolean encryptDrbd) {
     /** The default interval of snapshot replication. */
     public static final Duration SNAPSHOT_EVERY = Duration.ofSeconds(30);
+
+    /** The constructor of version 0.2.0, kept for compatibility. */
+    public Settings(
+            String appliance,
+            Path data,
+            Path run,
+            Path socket,
+            Endpoint endpoint,
+            Tls tls,
+            List<Peer> peers,
+            List<String> witnesses,
+            Adapters adapters,
+            String mirrorAddress,
+            Backups backups,
+            boolean witness,
+            long resyncLimit,
+            Duration snapshotEvery,
+            boolean kernelNbd,
+            Joining joining,
+            Monitoring monitoring,
+            List<String> allowedUnits,
+            Engine defaultEngine) {
+        this(
+                appliance,
+                data,
+                run,
+                socket,
+                endpoint,
+                tls,
+                peers,
+                witnesses,
+                adapters,
+                mirrorAddress,
+                backups,
+                witness,
+                resyncLimit,
+                snapshotEvery,
+                kernelNbd,
+                joining,
+                monitoring,
+                allowedUnits,
+                defaultEngine,
+                false);
+    }
 
     /** The constructor of version 0.1.0, kept for compatibility. */
     public Settings(
@@ -179,7 +225,8 @@ public record Settings(
                 joining,
                 monitoring,
                 allowedUnits,
-                defaultEngine);
+                defaultEngine,
+                encryptDrbd);
     }
 
     /**

@@ -153,6 +153,7 @@ public final class SettingsFile {
                                 .equals(Engine.DRBD.word())
                 ? Engine.DRBD
                 : Engine.BUILTIN;
+        boolean encryptDrbd = sfo.has("encrypt-drbd") && sfo.flag("encrypt-drbd");
         Monitoring monitoring = MonitoringSections.read(sfo.section("http"), sfo.section("alerts"));
         sfo.unknownKeys();
         return new Settings(
@@ -174,7 +175,8 @@ public final class SettingsFile {
                 joining,
                 monitoring,
                 allowedUnits,
-                defaultEngine);
+                defaultEngine,
+                encryptDrbd);
     }
 
     private static List<String> allowedUnits(Section sfo) {

@@ -90,6 +90,11 @@ public enum SettingsKey {
             "default-engine",
             "`builtin`",
             "`builtin` or `drbd`: the [engine](../storage/storage.md#the-default-engine) of a new volume on block devices"),
+    ENCRYPT_DRBD(
+            Area.REPLICATION,
+            "encrypt-drbd",
+            "`false`",
+            "A new DRBD volume is [encrypted](../storage/drbd.md#encryption) if this is `true` on any member. `sfo init` and `sfo join` set it unless there is a storage network"),
     KERNEL_NBD(
             Area.REPLICATION,
             "kernel-nbd",

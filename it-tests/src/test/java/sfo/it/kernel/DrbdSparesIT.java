@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.machine.Tunnels;
 import sfo.testing.LongTest;
 
 /** The replica of a managed DRBD volume moves among three members. */
@@ -13,7 +15,17 @@ import sfo.testing.LongTest;
 class DrbdSparesIT extends Scenario {
     @Test
     void theReplicaMovesByCommandAndAfterAFailover() {
-        serve(Machines.withDisks(32).nodes("a", "b", "c"));
+        moveReplica(Machines.withDisks(32));
+    }
+
+    @Test
+    void theTunnelFollowsTheReplica() {
+        moveReplica(Machines.withDisks(32).tools("wg").beforeStart(Tunnels::enable));
+        assertThat(a.sh("wg show all peers").lines()).hasSize(1);
+    }
+
+    private void moveReplica(ClusterSpec machines) {
+        serve(machines.nodes("a", "b", "c"));
         Node c = cluster.node("c");
         LocalRecords records = new LocalRecords(TANK);
         a.sfo.must("cdp create demo/tank --engine drbd"

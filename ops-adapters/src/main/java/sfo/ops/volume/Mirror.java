@@ -64,6 +64,11 @@ public interface Mirror extends VolumeLifecycle, PrimaryRole, ReplicaRole, Write
         /** Returns once the replica has recorded that a resync begins; see {@link Mirror#targetBegins}. */
         void begins() throws HostException;
 
+        /** Like {@link #begins}, and makes the secondary's tunnel accept the primary's key. */
+        default void acceptTunnelKey(String publicKey) throws HostException {
+            throw new HostException("the tunnel's key cannot be sent to the secondary");
+        }
+
         /** The replica's {@link Mirror#sums}. Without them, the whole volume is copied. */
         default List<Long> sums(long first, int count) throws HostException {
             throw new HostException("the replica does not provide checksums of its disk");

@@ -45,6 +45,8 @@ public enum Feature {
     NFS3_LOCKS,
     /** On managed DRBD, the agent holds writes, changes its peer, takes snapshots and converts volumes. */
     DRBD_ENGINE,
+    /** The agent stores {@link ManagedDrbd#encrypted} and sets up the tunnel. */
+    DRBD_TUNNEL,
     /** The agent accepts a lease that {@linkplain Lease#isShort is short}, and confirms it at once. */
     SHORT_LEASE,
     /** The agent stores and applies {@link Durability#CLIENT} and {@link Durability#OPTION}. */

@@ -11,14 +11,23 @@ import java.util.Optional;
  *
  * @param id distinguishes the resource from an earlier one of the same name
  * @param devices the backing block device, by member
+ * @param encrypted whether the link runs through a WireGuard tunnel
  */
-public record ManagedDrbd(String id, int minor, Map<String, String> devices) {
+public record ManagedDrbd(
+        String id,
+        int minor,
+        Map<String, String> devices,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean encrypted) {
     public ManagedDrbd {
         if (!id.matches("[0-9a-f-]{1,36}")) {
             throw new Invalid("DRBD resource id", id, "a UUID");
         }
         devices.values().forEach(ManagedDrbd::device);
         devices = Map.copyOf(devices);
+    }
+
+    public ManagedDrbd(String id, int minor, Map<String, String> devices) {
+        this(id, minor, devices, false);
     }
 
     /**
@@ -29,13 +38,19 @@ public record ManagedDrbd(String id, int minor, Map<String, String> devices) {
      * @param minors the minor numbers that are in use or configured for another resource
      * @param ports the ports that are in use or configured for another resource
      * @param fileSystemBytes how much of the device an ext4, XFS or btrfs file system occupies; 0 without one
+     * @param encrypts whether its settings require a new resource to be encrypted
      */
     public record Survey(
             String address,
             long bytes,
             List<Integer> minors,
             List<Integer> ports,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long fileSystemBytes) {
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long fileSystemBytes,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean encrypts) {
+        public Survey(String address, long bytes, List<Integer> minors, List<Integer> ports, long fileSystemBytes) {
+            this(address, bytes, minors, ports, fileSystemBytes, false);
+        }
+
         public Survey(String address, long bytes, List<Integer> minors, List<Integer> ports) {
             this(address, bytes, minors, ports, 0);
         }
@@ -76,13 +91,13 @@ public record ManagedDrbd(String id, int minor, Map<String, String> devices) {
     public ManagedDrbd adding(String in, String like, Optional<String> device) {
         Map<String, String> next = new HashMap<>(devices);
         device.or(() -> Optional.ofNullable(devices.get(like))).ifPresent(path -> next.put(in, path));
-        return new ManagedDrbd(id, minor, next);
+        return new ManagedDrbd(id, minor, next, encrypted);
     }
 
     ManagedDrbd of(List<String> members) {
         Map<String, String> kept = new HashMap<>(devices);
         kept.keySet().retainAll(members);
-        return new ManagedDrbd(id, minor, kept);
+        return new ManagedDrbd(id, minor, kept, encrypted);
     }
 
     /** Returns a copy in which member {@code in} replaces {@code out}, by default with the same device path. */
@@ -90,6 +105,6 @@ public record ManagedDrbd(String id, int minor, Map<String, String> devices) {
         Map<String, String> next = new HashMap<>(devices);
         String former = next.remove(out);
         device.or(() -> Optional.ofNullable(former)).ifPresent(path -> next.put(in, path));
-        return new ManagedDrbd(id, minor, next);
+        return new ManagedDrbd(id, minor, next, encrypted);
     }
 }

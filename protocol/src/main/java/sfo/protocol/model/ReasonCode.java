@@ -462,6 +462,11 @@ public enum ReasonCode {
             "The storage network passes small packets and drops full-sized ones",
             "Set the same MTU on both NICs and on every switch port between them",
             Weight.WARNS),
+    TUNNEL_DOWN(
+            Area.HOST,
+            "The [tunnel](../storage/drbd.md#encryption) of a DRBD volume cannot be set up, or carries no traffic",
+            "Install WireGuard, or free or allow the port that the message names",
+            Weight.WARNS),
     RESOURCE_OFFLINE(
             Area.HOST,
             "A share or LUN is broken on the volume, or a resource was skipped",

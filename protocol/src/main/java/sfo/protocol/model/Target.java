@@ -1,4 +1,29 @@
 package sfo.protocol.model;
 
-/** The export on which a secondary receives writes: its host, TCP port and name. The name contains the claim. */
-public record Target(String volume, String host, int port, String export) {}
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * The export on which a secondary receives writes: its host, TCP port and name. The name contains the claim.
+ *
+ * @param tunnelKey the sender's public key, while two agents set up the volume's tunnel
+ */
+public record Target(
+        String volume,
+        String host,
+        int port,
+        String export,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> tunnelKey) {
+    public Target {
+        tunnelKey = Objects.requireNonNullElse(tunnelKey, Optional.empty());
+    }
+
+    public Target(String volume, String host, int port, String export) {
+        this(volume, host, port, export, Optional.empty());
+    }
+
+    public Target withTunnelKey(String key) {
+        return new Target(volume, host, port, export, Optional.of(key));
+    }
+}

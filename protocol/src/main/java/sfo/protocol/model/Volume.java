@@ -127,6 +127,11 @@ public record Volume(
         return new Volume(name, size, fileSystem, mode, onLinkLoss, port, backing, managedDrbd);
     }
 
+    /** Whether the volume is on managed DRBD with an encrypted link. */
+    public boolean hasTunnel() {
+        return managedDrbd.filter(ManagedDrbd::encrypted).isPresent();
+    }
+
     public Volume withManagedDrbd(Optional<ManagedDrbd> resource) {
         return new Volume(name, bytes, fileSystem, mode, onLinkLoss, port, backing, resource);
     }

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.ManagedDrbd;
+import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
 
@@ -19,7 +20,12 @@ final class StoredDrbd {
     private StoredDrbd() {}
 
     static Map<String, Object> samples() {
+        Volume encrypted = VOLUME.withManagedDrbd(
+                VOLUME.managedDrbd().map(it -> new ManagedDrbd(it.id(), it.minor(), it.devices(), true)));
+        Target target = new Target("tank", "10.78.0.12", 10809, "files/tank").withTunnelKey("A".repeat(43) + "=");
         return Map.of(
+                "mirror-message.begins.tunnel",
+                new MirrorMessage.Begins("a", "files", encrypted, Stored.CLAIM, target),
                 "group-event.defined.managed-drbd",
                 new GroupEvent.Defined(1, Stored.GROUP.withVolumes(List.of(VOLUME)), Stored.AT),
                 "mirror-message.create-replica.managed-drbd",

@@ -15,7 +15,7 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 
-/** Chooses the size, port and minor of a new DRBD resource. */
+/** Chooses the size, port, minor and encryption of a new DRBD resource. */
 public final class ManagedDrbdRules {
     /** The lowest minor number to use. Manually configured resources usually count from 0. */
     private static final int FIRST_MINOR = 100;
@@ -61,7 +61,11 @@ public final class ManagedDrbdRules {
                 draft.onLinkLoss(),
                 firstFree(draft.port(), ports),
                 draft.backing().keySet().stream().collect(Collectors.toMap(member -> member, member -> backing)),
-                Optional.of(new ManagedDrbd(id, firstFree(FIRST_MINOR, minors), draft.backing())));
+                Optional.of(new ManagedDrbd(
+                        id,
+                        firstFree(FIRST_MINOR, minors),
+                        draft.backing(),
+                        surveys.stream().anyMatch(ManagedDrbd.Survey::encrypts))));
     }
 
     /**
@@ -77,7 +81,7 @@ public final class ManagedDrbdRules {
                 ? Optional.empty()
                 : Optional.of(ReasonCode.BACKING_UNUSABLE.blocks(
                         member + ": " + device + " has no room for DRBD's metadata behind " + bytes + " bytes of data",
-                        "use the built-in mirror, or enlarge the device by "
+                        "use --engine builtin, or enlarge the device by "
                                 + (((missing + missing / 32_000) >> 20) + 2) + " MiB"
                                 + shrink.map(how -> ", or " + how).orElse("")));
     }

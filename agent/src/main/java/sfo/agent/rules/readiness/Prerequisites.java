@@ -151,6 +151,9 @@ public final class Prerequisites {
                 && (imaged || group.members().size() > 2 || group.autoFailover().isPresent())) {
             used.put(Feature.DRBD_ENGINE, "automatic failover, spares or snapshots with --engine drbd");
         }
+        if (hasVolume(group, Volume::hasTunnel)) {
+            used.put(Feature.DRBD_TUNNEL, "encrypted DRBD volumes (the setting encrypt-drbd)");
+        }
         if (group.targets().stream().flatMap(target -> target.luns().stream()).anyMatch(Lun::needsImportSupport)) {
             used.put(Feature.IMPORTED_LUNS, "the numbers and serials of imported LUNs");
         }

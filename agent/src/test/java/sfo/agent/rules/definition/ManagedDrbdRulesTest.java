@@ -133,6 +133,28 @@ class ManagedDrbdRulesTest {
     }
 
     @Test
+    void oneMemberRequiresEncryptionWhichOlderVotersCannotStore() {
+        var plain = new ManagedDrbd.Survey("10.0.0.1", 1L << 30, List.of(), List.of());
+        var encrypting = new ManagedDrbd.Survey("10.0.0.2", 1L << 30, List.of(), List.of(), 0, true);
+        Volume volume = ManagedDrbdRules.plan("g1", DRAFT, 0, "1", List.of(), List.of(plain, encrypting));
+        ManagedDrbd changed = volume.managedDrbd()
+                .orElseThrow()
+                .adding("c", "b", Optional.empty())
+                .replacing("b", "d", Optional.empty());
+        assertThat(changed.encrypted()).isTrue();
+
+        List<String> released = Feature.supported().stream()
+                .filter(name -> !name.equals(Feature.DRBD_TUNNEL.name()))
+                .toList();
+        var older = new Views.SurveyView("b", List.of(), List.of(), false, List.of(), List.of(), released);
+        GroupDefinition encrypted = Sample.group().withVolumes(List.of(volume));
+        assertThat(Prerequisites.toVote(group(), older)).isEmpty();
+        assertThat(Prerequisites.toVote(encrypted, older)).isPresent();
+        assertThat(Prerequisites.toChange(Sample.group(), encrypted, List.of(older)))
+                .anyMatch(ReasonCode.UPGRADE_NEEDED::isOf);
+    }
+
+    @Test
     void anOlderAgentCannotJoin() {
         Views.SurveyView older = new Views.SurveyView("c", List.of(), List.of(), false, List.of());
         assertThat(Prerequisites.toJoin(group(), older))

@@ -37,12 +37,19 @@ import sfo.protocol.model.Volume;
  *
  * @param addresses the mirror address of each appliance, including those that have joined since the start
  * @param resyncLimit in bytes per second; 0 for no limit
+ * @param encrypts whether new resources must be encrypted
  * @param data holds the secrets
  * @param etc DRBD's configuration directory
  * @param run holds the resource files
  */
 public record DrbdFiles(
-        String self, Supplier<Map<String, String>> addresses, long resyncLimit, Path data, Path etc, Path run) {
+        String self,
+        Supplier<Map<String, String>> addresses,
+        long resyncLimit,
+        boolean encrypts,
+        Path data,
+        Path etc,
+        Path run) {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String SECRET = "[0-9a-f]{48}";
     /** The largest rate that DRBD accepts, in KiB/s. */
@@ -69,6 +76,7 @@ public record DrbdFiles(
                     return addresses;
                 },
                 settings.resyncLimit(),
+                settings.encryptDrbd(),
                 settings.data().resolve("drbd"),
                 Path.of("/etc/drbd.d"),
                 settings.run().resolve("drbd").toAbsolutePath());
@@ -219,7 +227,10 @@ public record DrbdFiles(
               }
             """,
                     name,
-                    address(member),
+                    volume.hasTunnel()
+                            ? WireGuardDevice.End.of(member, member.equals(self) ? peer : self)
+                                    .address(volume.port())
+                            : address(member),
                     volume.port(),
                     managed.minor(),
                     local.layer()
@@ -276,15 +287,17 @@ public record DrbdFiles(
     }
 
     private String address(String member) throws HostException {
+        InetAddress address = mirrorAddress(member);
+        return address instanceof Inet6Address ? "ipv6 [" + address.getHostAddress() + "]" : address.getHostAddress();
+    }
+
+    InetAddress mirrorAddress(String member) throws HostException {
         String configured = addresses.get().get(member);
         if (configured == null) {
             throw new HostException(member + " is not in sfo.peers on " + self);
         }
         try {
-            InetAddress address = InetAddress.getByName(configured);
-            return address instanceof Inet6Address
-                    ? "ipv6 [" + address.getHostAddress() + "]"
-                    : address.getHostAddress();
+            return InetAddress.getByName(configured);
         } catch (UnknownHostException e) {
             throw new HostException("cannot resolve " + configured + ", the mirror address of " + member, e);
         }

@@ -61,6 +61,9 @@ import sfo.protocol.plan.Resource;
 public final class DrbdMirror implements Mirror, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdMirror.class);
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(5);
+    /** The agent repeats {@link #connect} as soon as it returns, which a blocked port would turn into a busy loop. */
+    private static final Duration EXCHANGE_INTERVAL = Duration.ofSeconds(1);
+
     private static final Pattern RESOURCE = Pattern.compile(" name:(\\S+)");
     /** The delay for coalescing events, because DRBD reports one change in several lines. */
     private static final long COALESCE_MILLIS = 50;
@@ -258,6 +261,15 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     public static List<Lack> lacks() {
         return Tools.lacks(
                 Map.of("drbdadm", "drbd-utils", "drbdsetup", "drbd-utils", "modprobe", "kmod"), false, "drbd");
+    }
+
+    /** A container can see its host's module, but cannot use it. */
+    public static boolean isAvailable() {
+        return lacks().isEmpty() && !Files.exists(Path.of("/run/systemd/container"));
+    }
+
+    public static boolean canEncrypt() {
+        return WireGuardDevice.lacks().isEmpty();
     }
 
     /** The volume's DRBD device; empty if it is not a DRBD volume. */
@@ -476,18 +488,31 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     public Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException {
         DrbdVolume side = side(group, volume.name());
         synchronized (side) {
+            // A handover keeps the connection, and with it the keys.
+            Optional<String> key =
+                    volume.hasTunnel() && !equal ? Optional.of(side.tunnel.publicKey(volume, call)) : Optional.empty();
             String session = new DrbdReplica(exec, side, volume).open(claim, call);
             return new Target(
                     volume.name(),
                     address,
                     volume.port(),
-                    String.join("/", group, volume.name(), claim.tag(), session));
+                    String.join("/", group, volume.name(), claim.tag(), session),
+                    key);
         }
     }
 
     @Override
     public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException {
         needReplicaOf(group, volume, claim); // DRBD itself records that the replica is inconsistent.
+        if (target.tunnelKey().isPresent()) {
+            DrbdVolume side = side(group, volume.name());
+            synchronized (side) {
+                if (side.status(volume, call).filter(DrbdStatus::isConnected).isEmpty()) {
+                    side.tunnel.exchange(
+                            volume, claim.appliance(), target.tunnelKey().get(), call);
+                }
+            }
+        }
     }
 
     @Override
@@ -528,7 +553,18 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     public void connect(
             String group, Volume volume, Claim claim, Target target, boolean equal, OtherSide other, Call call)
             throws HostException {
-        DrbdVolume side = side(group, volume.name());
+        try {
+            startLink(side(group, volume.name()), volume, claim, target, equal, other, call);
+        } finally {
+            if (target.tunnelKey().isPresent()) {
+                RunFiles.pause(EXCHANGE_INTERVAL);
+            }
+        }
+    }
+
+    private static void startLink(
+            DrbdVolume side, Volume volume, Claim claim, Target target, boolean equal, OtherSide other, Call call)
+            throws HostException {
         synchronized (side) {
             MirrorRecord record = side.file.need();
             Claims.refuseStale(record, claim);
@@ -545,7 +581,12 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 if (now.frozen()) {
                     throw new HostException("the writes to volume " + volume.name() + " wait for the replica vote");
                 }
-                side.link.pairWith(volume, side.files().memberAt(volume, target.host()), call);
+                String member = side.files().memberAt(volume, target.host());
+                side.link.pairWith(volume, member, call);
+                if (!now.isConnected() && target.tunnelKey().isPresent()) {
+                    other.acceptTunnelKey(side.tunnel.exchange(
+                            volume, member, target.tunnelKey().get(), call));
+                }
                 if (!equal) {
                     // A new link needs a new name: the vote identifies links by name, and the replica offers its
                     // previous name again.

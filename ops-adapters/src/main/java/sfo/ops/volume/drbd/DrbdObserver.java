@@ -12,6 +12,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.OtherCopies;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 
 /**
@@ -159,6 +160,7 @@ record DrbdObserver(DrbdVolume side) {
             state = state.explainedToo(older.space().describeOlderCopy(exists))
                     .withCopies(new OtherCopies(false, exists, List.of()));
         }
+        state = side.tunnel.fault().map(Reason::text).map(state::explainedToo).orElse(state);
         boolean differs = !side.verifying
                 && now.filter(status -> status.isEqual() && !status.isVerifying() && status.outOfSync() > 0)
                         .isPresent();

@@ -40,12 +40,14 @@ final class DrbdProvisioning implements DrbdProvider {
         DrbdUsage usage = DrbdUsage.read(exec, "", call);
         usage.minors().addAll(DrbdUsage.activeMinors());
         usage.ports().addAll(DrbdUsage.listeningPorts());
+        usage.ports().addAll(DrbdUsage.udpPorts());
         return new ManagedDrbd.Survey(
                 files.addresses().get().getOrDefault(files.self(), ""),
                 size(Path.of(device)),
                 List.copyOf(usage.minors()),
                 List.copyOf(usage.ports()),
-                FileSystemExtent.of(Path.of(device)).orElse(0));
+                FileSystemExtent.of(Path.of(device)).orElse(0),
+                files.encrypts());
     }
 
     @Override
@@ -176,6 +178,7 @@ final class DrbdProvisioning implements DrbdProvider {
     /** Throws if the resource's name, minor, port or disk belongs to another one. Returns its status. */
     Optional<DrbdStatus> checkNames(DrbdVolume side, Volume volume, Call call) throws HostException {
         files.requireNotForeign(volume);
+        side.tunnel.requirePossible(volume);
         boolean ours = files.owns(volume);
         Optional<DrbdStatus> now = side.status(volume, call);
         String resource = DrbdVolume.resource(volume);
@@ -273,6 +276,7 @@ final class DrbdProvisioning implements DrbdProvider {
         Optional<Volume> former = recorded(side.file);
         stop(side, volume, call);
         files.unpublish(volume);
+        side.tunnel.remove(former.orElse(volume), call);
         if (former.isPresent() && !id(former.get()).equals(id(volume))) {
             files.forgetSecret(side.file.group, former.get());
         }

@@ -50,9 +50,17 @@ record DrbdUsage(Set<String> resources, Set<Integer> minors, Set<Integer> ports,
     }
 
     static List<Integer> listeningPorts() throws HostException {
-        String sockets = DrbdFiles.read(Path.of("/proc/net/tcp")).orElse("")
-                + DrbdFiles.read(Path.of("/proc/net/tcp6")).orElse("");
-        return all(Pattern.compile(":([0-9A-F]{4}) 0+:0000 0A "), sockets).stream()
+        return ports("tcp", ":([0-9A-F]{4}) 0+:0000 0A ");
+    }
+
+    static List<Integer> udpPorts() throws HostException {
+        return ports("udp", ": [0-9A-F]+:([0-9A-F]{4}) ");
+    }
+
+    private static List<Integer> ports(String protocol, String pattern) throws HostException {
+        String sockets = DrbdFiles.read(Path.of("/proc/net", protocol)).orElse("")
+                + DrbdFiles.read(Path.of("/proc/net", protocol + "6")).orElse("");
+        return all(Pattern.compile(pattern), sockets).stream()
                 .map(hex -> Integer.valueOf(hex, 16))
                 .toList();
     }

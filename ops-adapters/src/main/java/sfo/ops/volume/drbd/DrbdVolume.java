@@ -36,6 +36,8 @@ final class DrbdVolume {
     /** A disk that has failed is tried again this often. */
     private static final Duration REATTACH = Duration.ofMinutes(1);
 
+    private static final Duration ADDRESS_TIMEOUT = Duration.ofSeconds(10);
+
     private final Exec exec;
     private final Optional<DrbdFiles> files;
     final RecordFile file;
@@ -43,6 +45,7 @@ final class DrbdVolume {
     final DrbdProtection protection;
     final DrbdHold hold = new DrbdHold(this);
     final DrbdLink link = new DrbdLink(this);
+    final DrbdTunnel tunnel;
     final MarkerFile detached;
     final DiskErrors errors;
     final MarkerFile discardable;
@@ -78,6 +81,7 @@ final class DrbdVolume {
         this.file = file;
         this.disk = new DrbdDisk(exec, identity, file.group, this::backing);
         errors = new DiskErrors(exec, file.sibling("disk-errors"));
+        tunnel = new DrbdTunnel(exec, this);
         protection = new DrbdProtection(exec, this);
         detached = new MarkerFile(file.sibling("detached"), "The replica has writes that this disk lacks.");
         discardable =
@@ -142,6 +146,9 @@ final class DrbdVolume {
                             file.group,
                             volume,
                             new DrbdFiles.Local(link.peer(), layer(volume).device(), hold.isArmed()));
+            if (volume.hasTunnel()) {
+                tunnel.assignAddress(volume, Call.within(ADDRESS_TIMEOUT));
+            }
         }
     }
 
@@ -183,6 +190,7 @@ final class DrbdVolume {
         List<Reason> reasons = new ArrayList<>();
         try {
             protection.finding(volume).ifPresent(reasons::add);
+            tunnel.finding(volume).ifPresent(reasons::add);
             reasons.addAll(DrbdFindings.of(file.group, volume, configured(volume, call)));
             Optional<DrbdStatus> now = status(volume, call);
             if (now.isPresent()) {
@@ -214,6 +222,9 @@ final class DrbdVolume {
                 said.ok() ? DrbdStatus.parse(said.out(), volume.backing().keySet()) : Optional.empty();
         if (now.filter(DrbdStatus::isDetached).isEmpty()) {
             attachedAt = System.nanoTime();
+        }
+        if (now.filter(DrbdStatus::isConnected).isPresent()) {
+            tunnel.endAttempt();
         }
         reported = now;
         return now;

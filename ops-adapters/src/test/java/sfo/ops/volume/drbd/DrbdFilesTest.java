@@ -36,6 +36,7 @@ class DrbdFilesTest {
                 "a",
                 () -> Map.of("a", "192.0.2.1", "b", "192.0.2.2", "c", "192.0.2.3"),
                 0,
+                false,
                 root.resolve("data"),
                 root.resolve("etc"),
                 root.resolve("run"));

@@ -27,7 +27,6 @@ import sfo.protocol.peer.MirrorMessage.ReplicaCreated;
 
 /** Asks the members whether they can run a managed DRBD resource, and plans it. */
 final class DrbdPlanning {
-    static final String UNENCRYPTED = "DRBD's link is authenticated but not encrypted";
     /** A placeholder size, valid for every file system, until the devices have been measured. */
     private static final long DRAFT_BYTES = 64 << 20;
 
@@ -188,9 +187,14 @@ final class DrbdPlanning {
                         : replicas.surveyDrbd(group, volume)
                                 .thenApply(replies -> replies.stream()
                                         .allMatch(reply -> reply.drbd().isPresent())))
-                .thenApply(possible -> possible
-                        ? "\nEvery member has DRBD: --engine drbd gives faster writes, but " + UNENCRYPTED + "."
-                        : "");
+                .thenApply(possible -> possible ? "\nEvery member has DRBD: --engine drbd gives faster writes." : "");
+    }
+
+    /** The port that a firewall must allow, and whether the link is encrypted. */
+    static String describeLink(Volume volume) {
+        return volume.hasTunnel()
+                ? "UDP port " + volume.port() + ". WireGuard encrypts DRBD's link"
+                : "TCP port " + volume.port() + ". DRBD's link is authenticated but not encrypted";
     }
 
     private static CompletionStage<Answer> usage(IllegalArgumentException e) {

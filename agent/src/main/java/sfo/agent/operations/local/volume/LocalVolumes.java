@@ -122,8 +122,8 @@ public final class LocalVolumes implements VolumeOperations {
                                     : extended(
                                             answer,
                                             "\nDRBD resource " + volume.drbd().orElseThrow() + ": "
-                                                    + (volume.bytes() >> 20) + " MiB, TCP port " + volume.port() + ". "
-                                                    + DrbdPlanning.UNENCRYPTED + ".")));
+                                                    + (volume.bytes() >> 20) + " MiB, "
+                                                    + DrbdPlanning.describeLink(volume) + ".")));
         }
         List<Volume> volumes;
         try {

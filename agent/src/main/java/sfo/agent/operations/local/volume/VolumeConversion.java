@@ -103,8 +103,8 @@ record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, 
         return access.wish(group, false, request, progress)
                 .thenCompose(restarted -> isConverting(group, volume)
                         .thenApply(unfinished -> restarted.exit() == ExitCode.DONE && !unfinished
-                                ? Answer.done("Volume " + volume.name() + " now uses DRBD, on TCP port " + volume.port()
-                                        + ". " + DrbdPlanning.UNENCRYPTED
+                                ? Answer.done("Volume " + volume.name() + " now uses DRBD, on "
+                                        + DrbdPlanning.describeLink(volume)
                                         + ". It is being copied to the replica; see: sfo cdp show " + group)
                                 : Answer.of(
                                                 ExitCode.NEEDS_ATTENTION,

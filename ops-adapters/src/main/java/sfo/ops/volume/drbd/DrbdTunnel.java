@@ -1,0 +1,150 @@
+package sfo.ops.volume.drbd;
+
+import java.time.Duration;
+import java.util.Optional;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.drbd.WireGuardDevice.End;
+import sfo.ops.volume.drbd.WireGuardDevice.Peer;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Volume;
+
+/**
+ * Keeps an encrypted volume's tunnel pointed at its peer, and says why it does not work. The agents repeat their exchange
+ * of public keys for as long as DRBD is disconnected. Call with the monitor of the {@link DrbdVolume} held.
+ */
+final class DrbdTunnel {
+    /** An attempt lasts long enough for WireGuard to repeat a lost handshake twice. */
+    private static final Duration ATTEMPT = Duration.ofSeconds(15);
+
+    private record Attempt(String ownKey, Peer peer, long startedAt) {}
+
+    private final Exec exec;
+    private final DrbdVolume side;
+    private Optional<Attempt> attempt = Optional.empty();
+    private Optional<Reason> fault = Optional.empty();
+    private long exchangedAt = System.nanoTime();
+
+    DrbdTunnel(Exec exec, DrbdVolume side) {
+        this.exec = exec;
+        this.side = side;
+    }
+
+    private WireGuardDevice device(Volume volume) {
+        return new WireGuardDevice(exec, volume.port());
+    }
+
+    /** Throws if the volume is encrypted, and this appliance could not set up its tunnel. */
+    void requirePossible(Volume volume) throws HostException {
+        if (volume.hasTunnel()) {
+            requireInstalled(volume);
+            if (!device(volume).exists() && DrbdUsage.udpPorts().contains(volume.port())) {
+                throw new HostException("UDP port " + volume.port() + " is already in use");
+            }
+        }
+    }
+
+    private void requireInstalled(Volume volume) throws HostException {
+        Optional<Reason> missing = missing(volume);
+        if (missing.isPresent()) {
+            throw new HostException(missing.get().text() + "; " + missing.get().mend());
+        }
+    }
+
+    private Optional<Reason> missing(Volume volume) throws HostException {
+        String self = side.files().self();
+        return WireGuardDevice.lacks().stream()
+                .findFirst()
+                .map(lack -> ReasonCode.TUNNEL_DOWN.warns(
+                        self + " lacks " + lack.what() + ", which encrypts the link of volume " + volume.name(),
+                        "on " + self + ": " + lack.mend()));
+    }
+
+    /** Gives this appliance the address that the resource file names. */
+    void assignAddress(Volume volume, Call call) throws HostException {
+        DrbdFiles files = side.files();
+        device(volume)
+                .assignAddress(End.of(files.self(), files.publishedPeer(volume).orElseThrow()), call);
+    }
+
+    String publicKey(Volume volume, Call call) throws HostException {
+        requireInstalled(volume);
+        return device(volume).create(call);
+    }
+
+    /** Accepts only this member, with this key. Returns the local public key. */
+    String exchange(Volume volume, String member, String publicKey, Call call) throws HostException {
+        forgetIfAbandoned();
+        exchangedAt = System.nanoTime();
+        DrbdFiles files = side.files();
+        String ownKey = publicKey(volume, call);
+        Peer peer = new Peer(publicKey, files.mirrorAddress(member), End.of(member, files.self()));
+        Optional<Attempt> same = attempt.filter(
+                last -> last.ownKey().equals(ownKey) && last.peer().equals(peer));
+        if (same.isPresent() && exchangedAt - same.get().startedAt() < ATTEMPT.toNanos()) {
+            return ownKey;
+        }
+        fault = same.isPresent() ? Optional.of(diagnose(volume, member, call)) : Optional.empty();
+        attempt = Optional.empty();
+        side.publish(volume);
+        try {
+            device(volume).connect(files.mirrorAddress(files.self()), peer, call);
+        } catch (HostException e) {
+            String text = files.self() + " cannot open " + describe(volume) + ": " + e.getMessage();
+            fault = Optional.of(ReasonCode.TUNNEL_DOWN.warns(
+                    text,
+                    "if another program has the port, stop it; to find it, run: ss -ulpn sport = " + volume.port()));
+            throw new HostException(text, e);
+        }
+        attempt = Optional.of(new Attempt(ownKey, peer, System.nanoTime()));
+        return ownKey;
+    }
+
+    private Reason diagnose(Volume volume, String member, Call call) throws HostException {
+        WireGuardDevice device = device(volume);
+        return device.hasHandshake(call)
+                ? ReasonCode.TUNNEL_DOWN.warns(
+                        member + " answers on " + describe(volume) + ", but DRBD does not connect through it",
+                        "allow traffic on the interface " + device.name()
+                                + " in both members' firewalls, and see dmesg")
+                : ReasonCode.TUNNEL_DOWN.warns(
+                        member + " does not answer on " + describe(volume),
+                        "check the network between the mirror addresses, and allow UDP port " + volume.port()
+                                + " in both directions");
+    }
+
+    private static String describe(Volume volume) {
+        return "the tunnel of volume " + volume.name() + " (UDP port " + volume.port() + ")";
+    }
+
+    /** Without exchanges, the peer is down or mirroring is disabled. Neither is a fault of the tunnel. */
+    private void forgetIfAbandoned() {
+        if (System.nanoTime() - exchangedAt > ATTEMPT.toNanos()) {
+            endAttempt();
+        }
+    }
+
+    void endAttempt() {
+        attempt = Optional.empty();
+        fault = Optional.empty();
+    }
+
+    /** Why the last attempt has failed. */
+    Optional<Reason> fault() {
+        forgetIfAbandoned();
+        return fault;
+    }
+
+    Optional<Reason> finding(Volume volume) throws HostException {
+        return volume.hasTunnel() ? missing(volume).or(this::fault) : Optional.empty();
+    }
+
+    void remove(Volume volume, Call call) throws HostException {
+        if (volume.hasTunnel()) {
+            endAttempt();
+            device(volume).remove(call);
+        }
+    }
+}

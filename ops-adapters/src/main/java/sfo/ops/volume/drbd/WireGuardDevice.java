@@ -1,0 +1,188 @@
+package sfo.ops.volume.drbd;
+
+import java.io.IOException;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.Lack;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Tools;
+import sfo.protocol.model.Cidr;
+
+/**
+ * The WireGuard device that carries one TCP port, over the UDP port of the same number. Both ends of the connection have
+ * loopback addresses, which the kernel routes through no other device, so nothing can travel in clear text (ADR 0015).
+ */
+record WireGuardDevice(Exec exec, int port) {
+    private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{43}=");
+    /** The headers of IPv6, UDP and WireGuard, in bytes. */
+    private static final int OVERHEAD = 80;
+
+    private static final int ETHERNET_MTU = 1500;
+
+    /** Admits only the one connection, because other services may trust a client that has a loopback address. */
+    private static final String FILTER = """
+            table ip %1$s {
+              chain input {
+                type filter hook input priority -10
+                iifname "%1$s" ip daddr { %3$s, %4$s } tcp dport %2$s accept
+                iifname "%1$s" ip daddr { %3$s, %4$s } tcp sport %2$s tcp flags & (syn | ack) != syn accept
+                iifname "%1$s" drop
+                ip daddr { %3$s, %4$s } drop
+              }
+            }
+            """;
+
+    /** An end of the tunnel. The member whose name sorts first has the first one. */
+    enum End {
+        FIRST("127.83."),
+        SECOND("127.84.");
+
+        private final String network;
+
+        End(String network) {
+            this.network = network;
+        }
+
+        static End of(String member, String peer) {
+            return member.compareTo(peer) < 0 ? FIRST : SECOND;
+        }
+
+        End other() {
+            return this == FIRST ? SECOND : FIRST;
+        }
+
+        String address(int port) {
+            return network + (port >> 8) + "." + (port & 0xFF);
+        }
+    }
+
+    /** @param address its mirror address */
+    record Peer(String publicKey, InetAddress address, End end) {}
+
+    static List<Lack> lacks() {
+        return Tools.lacks(Map.of("wg", "wireguard-tools", "nft", "nftables"), false, "wireguard");
+    }
+
+    String name() {
+        return "sfo-wg" + port;
+    }
+
+    private Path sysctls() {
+        return Path.of("/proc/sys/net/ipv4/conf", name());
+    }
+
+    boolean exists() {
+        return Files.exists(sysctls());
+    }
+
+    /** drbdadm rejects the host's whole configuration if no interface has a resource's address. */
+    void assignAddress(End own, Call call) throws HostException {
+        removeAddress(own.other(), call);
+        if (!hasAddress(own)) {
+            exec.need(call, "ip", "address", "replace", own.address(port) + "/32", "dev", "lo");
+        }
+    }
+
+    private void removeAddress(End end, Call call) throws HostException {
+        if (hasAddress(end)) {
+            exec.need(call, "ip", "address", "delete", end.address(port) + "/32", "dev", "lo");
+        }
+    }
+
+    private boolean hasAddress(End end) throws HostException {
+        return mtuAt(Cidr.literal("address", end.address(port))).isPresent();
+    }
+
+    /** The MTU of the interface that has this address, if one has. */
+    private static Optional<Integer> mtuAt(InetAddress address) throws HostException {
+        try {
+            NetworkInterface owner = NetworkInterface.getByInetAddress(address);
+            return owner == null ? Optional.empty() : Optional.of(owner.getMTU());
+        } catch (SocketException e) {
+            throw new HostException("cannot list the network interfaces: " + e.getMessage(), e);
+        }
+    }
+
+    /** Creates the device if it is missing, and returns its public key. Only the kernel keeps the private key. */
+    String create(Call call) throws HostException {
+        if (!exists()) {
+            exec.need(call, "ip", "link", "add", name(), "type", "wireguard");
+        }
+        String key = show("public-key", call);
+        if (KEY.matcher(key).matches()) {
+            return key;
+        }
+        Exec.Output set =
+                exec.pipe(call, List.of("wg", "genkey"), List.of("wg", "set", name(), "private-key", "/dev/stdin"));
+        if (!set.ok()) {
+            throw new HostException("cannot generate a key for " + name() + ": wg exited with " + set.exit());
+        }
+        return show("public-key", call);
+    }
+
+    /**
+     * Makes this the only peer, and discards the earlier session and its handshake timestamp.
+     *
+     * @param local this appliance's mirror address
+     */
+    void connect(InetAddress local, Peer peer, Call call) throws HostException {
+        if (!KEY.matcher(peer.publicKey()).matches()) {
+            throw new HostException("the peer's public key is malformed; expected 32 bytes in Base64");
+        }
+        replaceFilter(FILTER.formatted(name(), port, End.FIRST.address(port), End.SECOND.address(port)), call);
+        try {
+            Files.writeString(sysctls().resolve("route_localnet"), "1");
+        } catch (IOException e) {
+            throw new HostException("cannot set route_localnet on " + name() + ": " + e.getMessage(), e);
+        }
+        String host = peer.address().getHostAddress();
+        String endpoint = (peer.address() instanceof Inet6Address ? "[" + host + "]" : host) + ":" + port;
+        String inner = peer.end().address(port) + "/32";
+        List<String> argv = new ArrayList<>(List.of("wg", "set", name(), "listen-port", String.valueOf(port)));
+        show("peers", call).lines().forEach(former -> argv.addAll(List.of("peer", former, "remove")));
+        argv.addAll(List.of("peer", peer.publicKey(), "endpoint", endpoint, "allowed-ips", inner));
+        exec.need(call, argv, "");
+        String mtu = String.valueOf(mtuAt(local).orElse(ETHERNET_MTU) - OVERHEAD);
+        exec.need(call, "ip", "link", "set", name(), "mtu", mtu, "up");
+        // Only a route in the local table takes precedence over the one for 127.0.0.0/8.
+        exec.need(
+                call,
+                List.of("ip", "-4", "-batch", "-"),
+                "route flush table local dev %1$s\nroute replace table local %2$s dev %1$s\n".formatted(name(), inner));
+    }
+
+    /** Whether the peer has answered since {@link #connect}. */
+    boolean hasHandshake(Call call) throws HostException {
+        return show("latest-handshakes", call).lines().anyMatch(line -> !line.endsWith("\t0"));
+    }
+
+    void remove(Call call) throws HostException {
+        if (exists()) {
+            exec.need(call, "ip", "link", "delete", name());
+        }
+        for (End end : End.values()) {
+            removeAddress(end, call);
+        }
+        replaceFilter("", call);
+    }
+
+    private void replaceFilter(String table, Call call) throws HostException {
+        exec.need(
+                call, List.of("nft", "-f", "-"), "add table ip %1$s\ndelete table ip %1$s\n".formatted(name()) + table);
+    }
+
+    private String show(String field, Call call) throws HostException {
+        return exec.need(call, "wg", "show", name(), field).strip();
+    }
+}
