@@ -94,6 +94,7 @@ class SetupCommandsTest {
         Settings settings = settings("etc");
         assertThat(settings.appliance()).isEqualTo("nas1");
         assertThat(settings.mirrorAddress()).isEqualTo(network + 1);
+        assertThat(settings.encryptDrbd()).isTrue();
         assertThat(settings.witnesses()).containsExactly("10.77.0.254", "10.78.0.254");
         assertThat(root.resolve("etc").toFile().list())
                 .containsExactlyInAnyOrder(

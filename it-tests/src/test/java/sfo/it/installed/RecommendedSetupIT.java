@@ -21,11 +21,11 @@ import sfo.it.cluster.installed.ManualPage;
 import sfo.it.cluster.installed.RemoteDashboard;
 import sfo.testing.LongTest;
 
-/** Executes the manual's production setup with DRBD on Debian 13, under kernel clients, and prints how long they wait. */
+/** Executes the manual's production setup with encrypted DRBD on Debian 13, under kernel clients, and prints how long they wait. */
 @Tag("I4")
 @LongTest
 class RecommendedSetupIT extends Scenario {
-    private final ManualPage page = ManualPage.read("start/production.md").withFastPath();
+    private final ManualPage page = ManualPage.read("start/production.md");
     private final Applications writers = new Applications();
 
     @Test
@@ -35,7 +35,6 @@ class RecommendedSetupIT extends Scenario {
                 .groupName("g1")
                 .disks(160));
         InstalledCluster.bootAll(cluster);
-        assertWireGuardWorks();
         ChatService chat = new ChatService(cluster);
         KernelClient idle = KernelClient.boot(cluster, 2);
         RemoteDashboard dashboard = followPage(chat, idle);
@@ -78,6 +77,7 @@ class RecommendedSetupIT extends Scenario {
         assertThat(page.steps()).as("steps that did not run").isEmpty();
 
         assertThat(a.sh("cat /proc/drbd")).contains("ro:Primary/Secondary");
+        assertThat(a.sh("wg show all endpoints")).contains(b.address() + ":10809");
         assertThat(a.sh("ip netns exec sfo-g1 nft list tables")).contains("netdev lease_");
         assertThat(chat.webhooks()).containsIgnoringCase("test");
         cluster.members().forEach(member -> dashboard.await(member.address(), "metrics", "\nsfo_"));
@@ -114,22 +114,5 @@ class RecommendedSetupIT extends Scenario {
             cluster.awaitReady(active);
             active.sfo.await("the replica vote is in force", Status::holdsWrites);
         });
-    }
-
-    private void assertWireGuardWorks() {
-        cluster.members().forEach(member -> member.sh("umask 077; wg genkey >key"));
-        for (Node member : cluster.members()) {
-            Node peer = cluster.peerOf(member);
-            member.sh("""
-                    ip link add wg0 up type wireguard
-                    wg set wg0 private-key key listen-port 51820 peer %s endpoint %s:51820 allowed-ips 10.80.0.0/24
-                    ip address add 10.80.0.%d/24 dev wg0
-                    """.formatted(
-                    peer.sh("wg pubkey <key").strip(), peer.storageAddress(), cluster.spec.number(member.name())));
-        }
-        b.spawn("socat TCP-LISTEN:7,bind=10.80.0.12 PIPE");
-        until("b listens in the tunnel", () -> !b.sh("ss -Hltn sport = 7").isBlank());
-        assertThat(a.sh("echo hello | socat -t 60 - TCP:10.80.0.12:7")).isEqualTo("hello\n");
-        cluster.members().forEach(member -> member.sh("ip link delete wg0"));
     }
 }

@@ -148,7 +148,7 @@ final class SetupCommands {
             Optional.ofNullable(runDirectory).ifPresent(path -> paths.put("run", absolute(path)));
             Optional.ofNullable(embedded).ifPresent(path -> paths.put(NewAppliance.EMBEDDED, absolute(path)));
             EngineRules.Choice engine = EngineRules.forAppliance(
-                    embedded == null && DrbdMirror.lacks().isEmpty(), !mirror.equals(host));
+                    embedded == null && DrbdMirror.isAvailable(), DrbdMirror.canEncrypt(), !mirror.equals(host));
             engineNote = witness ? "" : "Default engine: " + engine.describe() + ".\n";
             return new NewAppliance(
                     new Introduction(appliance, host, port, helloPort, mirror, witness),

@@ -19,14 +19,20 @@ public final class EngineRules {
     }
 
     /** @param separateNetwork whether the mirror address differs from the agent's */
-    public static Choice forAppliance(boolean hasDrbd, boolean separateNetwork) {
+    public static Choice forAppliance(boolean hasDrbd, boolean hasWireGuard, boolean separateNetwork) {
         if (!hasDrbd) {
-            return new Choice(Engine.BUILTIN, "the DRBD module or drbd-utils is missing");
+            return new Choice(Engine.BUILTIN, "the DRBD module or drbd-utils is missing, or this is a container");
         }
-        return separateNetwork
-                ? new Choice(Engine.DRBD, "DRBD is installed and the mirror has its own network")
+        if (separateNetwork) {
+            return new Choice(
+                    Engine.DRBD,
+                    "DRBD is installed. It has its own network, so its link is not encrypted (see the setting encrypt-drbd)");
+        }
+        return hasWireGuard
+                ? new Choice(Engine.DRBD, "DRBD is installed, and WireGuard encrypts its link")
                 : new Choice(
-                        Engine.BUILTIN, "DRBD's link is not encrypted, and no separate --mirror-address was given");
+                        Engine.BUILTIN,
+                        "DRBD's link needs encryption, and the WireGuard module or wireguard-tools is missing");
     }
 
     /**

@@ -13,9 +13,16 @@ import sfo.protocol.model.Volume;
 
 class EngineRulesTest {
     @ParameterizedTest
-    @CsvSource({"true, true, DRBD", "true, false, BUILTIN", "false, true, BUILTIN"})
-    void aNewApplianceNeedsTheModuleAndAStorageNetwork(boolean module, boolean network, Engine expected) {
-        assertThat(EngineRules.forAppliance(module, network).engine()).isEqualTo(expected);
+    @CsvSource({
+        "true, false, true, DRBD",
+        "true, true, false, DRBD",
+        "true, false, false, BUILTIN",
+        "false, true, true, BUILTIN"
+    })
+    void aNewApplianceNeedsTheModuleAndWireGuardOrAStorageNetwork(
+            boolean module, boolean wireGuard, boolean network, Engine expected) {
+        assertThat(EngineRules.forAppliance(module, wireGuard, network).engine())
+                .isEqualTo(expected);
     }
 
     @ParameterizedTest

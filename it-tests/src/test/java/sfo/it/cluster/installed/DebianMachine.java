@@ -15,7 +15,7 @@ final class DebianMachine extends UserModeLinux {
     private static final int MEMORY_MEBIBYTES = 1024;
 
     private static final String PACKAGES =
-            "samba, drbd-utils, dmsetup, nfs-ganesha, nfs-ganesha-vfs, rpcbind, libnfs-utils, tgt, xfsprogs, btrfs-progs, wireguard-tools";
+            "samba, nfs-ganesha, nfs-ganesha-vfs, rpcbind, libnfs-utils, tgt, xfsprogs, btrfs-progs";
 
     private @Nullable Image image;
 

@@ -73,23 +73,6 @@ public final class ManualPage {
         return find("apt install \\S+\\.deb (.*)", text).replace(" ", ", ");
     }
 
-    /** Extends the members' commands as the table of the fast path in Getting started says. */
-    public ManualPage withFastPath() {
-        String table = read("start/getting-started.md").section("The fast path").text;
-        for (MatchResult row : Pattern.compile("(?m)^\\| `(.*?)` \\| `(.*?)`(.*)")
-                .matcher(table)
-                .results()
-                .toList()) {
-            String options =
-                    row.group(2) + (row.group(3).contains("`--ping-target`") ? " --ping-target 10.78.0.254" : "");
-            remaining.replaceAll(step ->
-                    step.command().startsWith(row.group(1)) && !step.host().equals(Cluster.WITNESS)
-                            ? new Step(step.host(), step.command() + " " + options)
-                            : step);
-        }
-        return this;
-    }
-
     /** Runs the next steps, up to the first that contains {@code last}, and returns the output of that one. */
     public String runThrough(String last, Cluster cluster, Shell client) {
         while (!remaining.isEmpty()) {
