@@ -20,8 +20,10 @@ import sfo.agent.rules.definition.GroupSetting;
 import sfo.agent.rules.definition.Timetable;
 import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.rules.readiness.ClientRules;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
@@ -157,6 +159,14 @@ public final class LocalGroups implements GroupOperations {
                 return CompletableFuture.completedFuture(Answer.refused(
                         "cannot schedule drills of group " + group + ". No changes were made.",
                         DrillRules.unsupported(current)));
+            }
+            if (values.containsKey(GroupSetting.DURABILITY)) {
+                GroupDefinition changed = change.apply(current);
+                return store.get()
+                        .thenApply(answer -> answer.exit() == ExitCode.DONE
+                                ? answer.besides(ClientRules.durability(changed))
+                                        .besides(ClientRules.overriddenDurability(changed))
+                                : answer);
             }
             return values.containsKey(GroupSetting.AUTO_FAILOVER)
                     ? access.prerequisites.unlessFound(change.apply(current), ReasonCode.AUTO_FAILOVER_UNSAFE, store)
