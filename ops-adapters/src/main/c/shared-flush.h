@@ -36,7 +36,7 @@ static void flush_for_writers(int fd) {
         if (writer->fd == fd && writer->stage == WRITTEN) writer->stage = FLUSHING;
     }
     pthread_mutex_unlock(&writers_lock);
-    int error = fdatasync(fd) == 0 ? 0 : errno;
+    int error = fdatasync(fd) == 0 || errno == EINVAL ? 0 : errno;
     pthread_mutex_lock(&writers_lock);
     LIST_FOREACH(writer, &writers, link) {
         if (writer->fd != fd || writer->stage == FLUSHED) continue;
