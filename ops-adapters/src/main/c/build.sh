@@ -13,8 +13,10 @@ for source in "${0%/*}"/*.c; do
     gcc -std=gnu11 -O2 -Wall -Wextra -Werror -U_FORTIFY_SOURCE -fstack-protector-strong -fPIC -shared -s \
         -Wl,-z,relro,-z,now -o "$1/${name%.c}.so" "$source"
 done
-gcc -std=gnu11 -O2 -Wall -Wextra -Werror -fstack-protector-strong -fPIE -pie -s \
-    -Wl,-z,relro,-z,now -o "$1/backing-guard" "${0%/*}/programs/backing-guard.c"
+for program in backing-guard flush-time; do
+    gcc -std=gnu11 -O2 -Wall -Wextra -Werror -fstack-protector-strong -fPIE -pie -s \
+        -Wl,-z,relro,-z,now -o "$1/$program" "${0%/*}/programs/$program.c"
+done
 nfs=${0%/*}/nfs
 gcc -std=gnu11 -O2 -Wall -Wextra -Werror -U_FORTIFY_SOURCE -fstack-protector-strong -fPIC -shared -s -fvisibility=hidden \
     -Wl,-z,relro,-z,now -o "$1/ganesha-recovery.so" "$nfs/ganesha.c" "$nfs/recovery.c" "$nfs/rpc.c"

@@ -49,6 +49,7 @@ final class HostFindings {
                         this::certificates,
                         () -> around.host().probeNetwork(group, call),
                         () -> volumes(group, call),
+                        () -> around.host().probeDisks(group, served),
                         () -> users(group, call),
                         () -> around.host().probeUnits(group, call),
                         () -> served || !group.members().contains(around.self())

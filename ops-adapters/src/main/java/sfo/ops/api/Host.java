@@ -92,6 +92,11 @@ public interface Host {
         return List.of();
     }
 
+    /** Warns of this appliance's disks that make the group's shares slow. It does not wait for a hung disk. */
+    default List<Reason> probeDisks(GroupDefinition group, boolean served) throws HostException {
+        return List.of();
+    }
+
     /** Reports what the clients of a locally served group would lose in a move or a failover. */
     default List<Reason> probeServers(GroupDefinition group, Call call) throws HostException {
         return List.of();

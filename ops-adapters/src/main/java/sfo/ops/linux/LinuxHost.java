@@ -108,6 +108,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final DrbdMirror drbd;
     private final SnapshotMirror snapshots;
     private final VolumeBackEnds mirror;
+    private final SlowFlushes slowFlushes;
     private final GroupServers servers;
     private final Adapter<Resource.NfsServer> kernelNfs;
     private final KernelIscsiAdapter kernelIscsi;
@@ -151,6 +152,7 @@ public final class LinuxHost implements Host, AutoCloseable {
                 settings.data().resolve("growing"),
                 this::mountPoint,
                 exec);
+        slowFlushes = new SlowFlushes(exec, mirror, settings.appliance());
         servers = new GroupServers(exec, settings.run());
         restores = new RestoreGuards(exec, servers, settings.run().resolve("restore"), this::mountPoint);
         kernelNfs = new KernelNfsAdapter(exec, servers);
@@ -362,6 +364,11 @@ public final class LinuxHost implements Host, AutoCloseable {
         found.addAll(new NfsFindings()
                 .of(settings.appliance(), group.shares(), kernel, served ? mounts(group) : Map.of(), call));
         return found;
+    }
+
+    @Override
+    public List<Reason> probeDisks(GroupDefinition group, boolean served) throws HostException {
+        return slowFlushes.of(group, served);
     }
 
     @Override

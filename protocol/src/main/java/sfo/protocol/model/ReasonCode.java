@@ -417,6 +417,11 @@ public enum ReasonCode {
             "A share with client durability is served strictly, because it overlaps a strict share or the kernel NFS server exports it",
             "Give the share its own directory, or use NFS-Ganesha",
             Weight.WARNS),
+    SLOW_FLUSHES(
+            Area.HOST,
+            "A volume with strict shares is on a disk that flushes slowly, so work on small files is slow",
+            "Use [faster disks](../storage/hardware.md), or `--durability client`",
+            Weight.WARNS),
     RESERVATIONS_NOT_KEPT(
             Area.HOST,
             "iSCSI initiators have registered for persistent reservations that a move or a failover drops",

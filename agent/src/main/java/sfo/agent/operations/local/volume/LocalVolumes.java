@@ -44,6 +44,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 import sfo.protocol.peer.MirrorMessage;
@@ -96,7 +97,22 @@ public final class LocalVolumes implements VolumeOperations {
                 .thenCompose(GroupAccess::snapshots)
                 .thenCompose(known -> access.snapshot(n.group())
                         .thenCompose(s -> create(n, s, Discovery.definitions(known, each -> true), by, progress)))
-                .whenComplete((answer, error) -> creating.remove(n.group()));
+                .whenComplete((answer, error) -> creating.remove(n.group()))
+                .thenCompose(answer -> answer.exit() == ExitCode.DONE
+                        ? slowDisks(n.group()).thenApply(answer::besides)
+                        : CompletableFuture.completedFuture(answer));
+    }
+
+    /** The volumes exist by now, so a failed survey must not fail the command. {@code sfo check} repeats it. */
+    private CompletionStage<List<Reason>> slowDisks(String group) {
+        return access.snapshot(group)
+                .thenCompose(known -> access.prerequisites.surveyReachable(
+                        known.state().definition().orElseThrow()))
+                .thenApply(surveys -> surveys.stream()
+                        .flatMap(survey -> survey.findings().stream())
+                        .filter(ReasonCode.SLOW_FLUSHES::isOf)
+                        .toList())
+                .exceptionally(failed -> List.of());
     }
 
     /** Creates the backings on every member and then the file systems, and serves them. Creates all volumes or none. */
