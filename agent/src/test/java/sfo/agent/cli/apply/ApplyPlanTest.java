@@ -41,7 +41,7 @@ class ApplyPlanTest {
             users = [ { name = alice, uid = 70001 } ]
             shares = [
               { name = "Größe 1", protocol = smb, path = "a b", continuous = true, options { comment = "${x} \\"#\\"", "create mask" = 0660 } }
-              { name = vm, protocol = nfs, path = vm, clients = [ "10.0.0.5(rw,no_root_squash)", "10.0.0.0/24(ro)" ] }
+              { name = vm, protocol = nfs, path = vm, durability = client, clients = [ "10.0.0.5(rw,no_root_squash)", "10.0.0.0/24(ro)" ] }
             ]
             targets = [ { name = db, chap-user = db1, chap-secret-file = /root/db1, luns = [ { size = 16M }, { size = 1G } ] } ]
             auto-services = [ { name = nightly, kind = snap, at = "0 3 * * *", keep = 7, disabled = true } ]

@@ -1,8 +1,6 @@
 package sfo.ops.share.durability;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static sfo.ops.Samples.nfs;
-import static sfo.ops.Samples.smb;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,18 +20,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import sfo.ops.Samples;
-import sfo.ops.Sandbox;
-import sfo.ops.iscsi.IscsiServerAdapter;
-import sfo.ops.share.ServerHost;
 import sfo.ops.share.durability.Clients.Change;
-import sfo.ops.volume.ZfsDaemon;
-import sfo.ops.volume.fs.Mounts;
-import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Durability;
 import sfo.protocol.model.ServerSettings;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
-import sfo.testing.SimulatedDisk;
 
 /**
  * Makes every kind of change in a random order, and recovers from a power cut after each one. A cut only at the end would
@@ -42,18 +33,8 @@ import sfo.testing.SimulatedDisk;
 @Tag("I4")
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @HostTest
-class AcknowledgedChangesTest extends Sandbox {
+class AcknowledgedChangesTest extends ServedDisk {
     private static final long SEED = Long.getLong("sfo.seed", 1);
-
-    private final ServerHost host =
-            new ServerHost(this, "smbd", "smbcacls", "ganesha.nfsd", "nfs-cat", "tgtd", "qemu-io");
-    private final SimulatedDisk disk = simulatedDisk(320L << 20);
-
-    /** Runs a command with the ZFS of the appliance that recovers the pool. */
-    private List<String> survivorsZfs = List.of();
-
-    @SuppressWarnings("ArrayRecordComponent")
-    private record Recovered(SortedMap<String, Map<String, String>> tree, byte[] lun) {}
 
     @Test
     void everyChangeSurvivesOnExt4() throws Exception {
@@ -81,6 +62,23 @@ class AcknowledgedChangesTest extends Sandbox {
                 .doesNotContain(Change.SMB_CREATE, Change.NFS_WRITE);
     }
 
+    @LongTest
+    @Test
+    void strictSharesOfAClientGroupLoseNothing() throws Exception {
+        shareOptions.put(Durability.OPTION, "strict");
+        assertThat(losses("ext4", ServerSettings.DEFAULT.withDurability(Durability.CLIENT)))
+                .as("seed %d", SEED)
+                .isEmpty();
+    }
+
+    @LongTest
+    @Test
+    void clientDurabilityLosesOnlyUnflushedChanges() throws Exception {
+        Map<Change, List<String>> losses = losses("ext4", ServerSettings.DEFAULT.withDurability(Durability.CLIENT));
+        assertThat(losses).as("seed %d", SEED).containsKeys(Change.SMB_CREATE, Change.NFS_DELETE);
+        assertThat(losses.values().stream().flatMap(List::stream)).noneMatch(lost -> lost.startsWith("LUN"));
+    }
+
     @Test
     void aUserCanChangeADirectoryThatItCannotRead() throws Exception {
         serve("ext4", ServerSettings.DEFAULT);
@@ -89,55 +87,7 @@ class AcknowledgedChangesTest extends Sandbox {
 
         assertThat(host.smb("guest", "%", "mkdir drop/new")).doesNotContain("NT_STATUS");
 
-        assertThat(afterPowerCut("ext4").tree).containsKey("drop/new");
-    }
-
-    /** Serves a file system on the disk as SMB shares s and guest, NFS export n and one LUN. */
-    private void serve(String fileSystem, ServerSettings settings) throws Exception {
-        Map<String, String> options = new TreeMap<>(Map.of("force user", "root"));
-        if (fileSystem.equals("zfs")) {
-            List<String> zfs = ZfsDaemon.start(this, "a").within();
-            survivorsZfs = ZfsDaemon.start(this, "b").within();
-            run(zfs, "zpool", "create", "-m", "/vol", "-R", dir, "tank", disk.attachFile(argv -> argv));
-        } else {
-            var device = disk.attachDevice(argv -> argv);
-            mkfs(fileSystem, device);
-            sh("mount -o noatime $0 vol", device);
-            atEnd(() -> run("umount", "--lazy", host.volume));
-            // zfs-fuse has no extended attributes.
-            options.put("vfs objects", "acl_xattr streams_xattr");
-        }
-        atEnd(host::killServers);
-        IscsiTarget target = host.target("vm", 1, 1);
-        sh("mkdir -m 777 copy vol/data; sync vol/luns/vm-1");
-
-        host.serveSmb(settings, List.of(Samples.guestShare("s", 1, "", options), smb("guest", 2, "")), "guest", "s");
-        host.serveMixedNfs(settings, nfs("n", 3, ""));
-        new IscsiServerAdapter(host.servers("a")).apply(host.iscsiServer(target), call());
-        host.open();
-    }
-
-    /** Recovers what a power cut would leave now, as the next active appliance does. The servers keep running. */
-    private Recovered afterPowerCut(String fileSystem) throws Exception {
-        Path volume = dir.resolve("recovered/vol");
-        disk.copyFlushed(dir.resolve("copy/image"));
-        if (fileSystem.equals("zfs")) {
-            run(survivorsZfs, "zpool", "import", "-f", "-d", dir + "/copy", "-R", dir + "/recovered", "tank", "copy");
-        } else {
-            sh(
-                    "mount --mkdir -t $0 -o loop$1 copy/image $2",
-                    fileSystem,
-                    fileSystem.equals("xfs") ? ",nouuid" : "",
-                    volume);
-        }
-        Recovered recovered =
-                new Recovered(Tree.read(volume.resolve("data")), Files.readAllBytes(volume.resolve("luns/vm-1")));
-        if (fileSystem.equals("zfs")) {
-            run(survivorsZfs, "zpool", "export", "-f", "copy");
-        } else {
-            Mounts.unmount(EXEC, volume, call());
-        }
-        return recovered;
+        assertThat(afterPowerCut("ext4").tree()).containsKey("drop/new");
     }
 
     /** What was missing after the power cut that followed each change. */
@@ -158,9 +108,9 @@ class AcknowledgedChangesTest extends Sandbox {
                         .as("the model after %s, seed %d", change, SEED)
                         .isEmpty();
 
-                List<String> lost = differences(expected(clients.model, live), recovered.tree);
-                if (!Arrays.equals(clients.lun, recovered.lun)) {
-                    lost.add("LUN offset " + Arrays.mismatch(clients.lun, recovered.lun));
+                List<String> lost = differences(expected(clients.model, live), recovered.tree());
+                if (!Arrays.equals(clients.lun, recovered.lun())) {
+                    lost.add("LUN offset " + Arrays.mismatch(clients.lun, recovered.lun()));
                 }
                 if (!lost.isEmpty()) {
                     losses.put(change, lost);

@@ -1,0 +1,90 @@
+package sfo.ops.share.durability;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.share.ServerHost;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.ServerSettings;
+import sfo.testing.HostTest;
+import sfo.testing.SimulatedDisk;
+
+/** What strict durability costs. One commit of ext4's journal is two flushes. */
+@Tag("I4")
+@Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@HostTest
+class FlushCountTest extends ServedDisk {
+    private long flushesOf(Runnable work) {
+        run("sync", "--file-system", host.volume);
+        long before = disk.flushes();
+        work.run();
+
+        return disk.flushes() - before;
+    }
+
+    private void smb(String commands) {
+        assertThat(host.smb("guest", "%", "lcd " + dir + ";" + commands)).doesNotContain("NT_STATUS");
+    }
+
+    @Test
+    void aNewSmbFileTakesTwoCommits() throws Exception {
+        serve("ext4", ServerSettings.DEFAULT);
+        sh("echo text >small");
+        String puts = IntStream.range(0, 40).mapToObj(n -> "put small " + n).collect(Collectors.joining(";"));
+
+        // One timestamp in 100 looks like a client's, and takes a third commit.
+        assertThat(flushesOf(() -> smb(puts))).isBetween(40 * 4L, 40 * 4L + 16);
+    }
+
+    @Test
+    void pipelinedSmbWritesShareFlushes() throws Exception {
+        serve("ext4", ServerSettings.DEFAULT);
+        sh("yes | head -c 8M >large");
+        // smbclient would send the file in one write. This makes it 128.
+        sh(
+                "sed -i '/^.global/a smb2 max write = 65536' $0; smbcontrol -s $0 all reload-config",
+                host.servers("a").server(host.group, "smb").file("smb.conf"));
+        disk.setFlushTime(SimulatedDisk.SLOW_FLUSH.multipliedBy(4));
+
+        assertThat(flushesOf(() -> smb("put large"))).isLessThan(128 / 2);
+        assertThat(afterPowerCut("ext4").tree().getOrDefault("large", Map.of()).get(Tree.CONTENT))
+                .hasSize(8 << 20);
+    }
+
+    @Test
+    void anIscsiOverwriteTakesOneFlush() throws Exception {
+        serve("ext4", ServerSettings.DEFAULT);
+        // Each write then has a new timestamp.
+        disk.setFlushTime(SimulatedDisk.SLOW_FLUSH);
+        String url = "iscsi://" + ServerHost.ADDRESS + "/" + IscsiTarget.iqn("g1", "vm") + "/1";
+        Runnable writes = () ->
+                run(in(host.client), "qemu-img", "bench", "-fraw", "-tunsafe", "-w", "-d1", "-c20", "--pattern=7", url);
+        writes.run();
+
+        assertThat(flushesOf(writes)).isBetween(20L, 24L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ext4", "xfs", "btrfs"})
+    void aLinksOwnerIsStoredWithoutOtherFilesData(String fileSystem) throws Exception {
+        require("mkfs." + fileSystem);
+        serve(fileSystem, ServerSettings.DEFAULT);
+        try (LibNfs nfs = new LibNfs(host, "/n", 3)) {
+            nfs.call("nfs_symlink", "target", "/link");
+            Files.writeString(host.volume.resolve("data/other"), "unflushed");
+            nfs.call("nfs_lchown", "/link", 1234, 0);
+        }
+
+        var tree = afterPowerCut(fileSystem).tree();
+        assertThat(tree.get("link")).containsEntry("owner", "1234");
+        assertThat(tree.getOrDefault("other", Map.of())).doesNotContainValue("unflushed");
+    }
+}
