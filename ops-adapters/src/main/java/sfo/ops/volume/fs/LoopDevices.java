@@ -6,13 +6,32 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
 /** The loop devices over a file. */
 public final class LoopDevices {
+    private static final Logger LOG = LoggerFactory.getLogger(LoopDevices.class);
+    private static final int FUSE_WRITE_KIBIBYTES = 1024;
+
     private LoopDevices() {}
+
+    /**
+     * FUSE splits the default request of 1,280 KiB in two, and the replica flushes each part. Call this before mounting,
+     * because it waits for the requests in flight.
+     */
+    static void fitRequestsToFuse(Path loop) {
+        try {
+            Files.writeString(
+                    Path.of("/sys/block/" + loop.getFileName() + "/queue/max_sectors_kb"),
+                    String.valueOf(FUSE_WRITE_KIBIBYTES));
+        } catch (IOException e) {
+            LOG.info("{} keeps its request size, which is slower: {}", loop, e.toString());
+        }
+    }
 
     /** @param file a path without symbolic links */
     public static List<Path> over(Path file) throws HostException {

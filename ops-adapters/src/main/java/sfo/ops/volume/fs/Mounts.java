@@ -114,6 +114,7 @@ public final class Mounts {
         // A file that has a loop device must not get a second one; mount reuses the first.
         if (file && LoopDevices.over(real(disk)).isEmpty()) {
             try (LoopDevice loop = LoopDevice.over(disk)) {
+                LoopDevices.fitRequestsToFuse(loop.path());
                 exec.need(call, "mount", "-t", name, "-o", options, loop.path().toString(), point.toString());
                 return;
             } catch (IOException e) {

@@ -30,6 +30,11 @@ public final class NbdDevices {
     private static final Duration RESEND = Duration.ofSeconds(10);
     /** The block size of a loop device. XFS refuses a device with larger blocks than the one that it was created on. */
     private static final long BLOCK = 512;
+    /**
+     * The replica flushes after each request, and Linux 6.1 splits writes at 128 KiB. Larger requests would cost memory,
+     * because the daemon buffers 16 of them.
+     */
+    private static final int REQUEST_KIBIBYTES = 1024;
 
     private static final int CONNECT = 1;
     private static final int DISCONNECT = 2;
@@ -180,8 +185,9 @@ public final class NbdDevices {
                             () -> new IOException(
                                     "the kernel does not report the backend of an NBD device; Linux 5.14 or later is required"));
             Native.isUsed(device); // A container may be unable to open it.
-            Path limit = blocks.resolve(String.valueOf(device.getFileName())).resolve("queue/io_timeout");
-            Files.writeString(limit, String.valueOf(RESEND.toMillis()));
+            Path queue = blocks.resolve(String.valueOf(device.getFileName())).resolve("queue");
+            Files.writeString(queue.resolve("io_timeout"), String.valueOf(RESEND.toMillis()));
+            Files.writeString(queue.resolve("max_sectors_kb"), String.valueOf(REQUEST_KIBIBYTES));
         } catch (IOException e) {
             ask(DISCONNECT, new Attributes().number(INDEX, number.orElseThrow()));
             throw e;
