@@ -2,13 +2,14 @@
  * Makes smbd and ganesha.nfsd flush each change to a file or directory before they acknowledge it (ADR 0010).
  *
  * A replaced function calls the C library, then fsync on what the call changed, and fails if either fails. The writes
- * of NFS-Ganesha (pwritev) are left alone, because NFS has its own protocol for them. So are the changes in
+ * of NFS-Ganesha (pwritev) are not flushed, because NFS has its own protocol for them. Nor are the changes in
  * shares with client durability.
  */
 #include "commit-metadata.h"
 #include "descriptors.h"
 #include "flush-rules.h"
 #include "shared-flush.h"
+#include "write-behind.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -271,10 +272,13 @@ ssize_t pwrite(int fd, const void *data, size_t size, off_t offset) {
     /* A main thread may be that of a new child, which has inherited a held lock. */
     if (gettid() != getpid() && !is_exempt(fd)) return write_and_share_flush(fd, data, size, offset);
     ssize_t written = REAL(pwrite)(fd, data, size, offset);
-    return written < 0 || flush_now(fd) != 0 ? -1 : written;
+    return written < 0 || flush_now(fd) != 0 || write_behind(fd, written) != 0 ? -1 : written;
 }
 ALSO(pwrite, pwrite64)
 
+REPLACE(ssize_t, pwritev, (int fd, const struct iovec *parts, int count, off_t offset), (fd, parts, count, offset),
+        write_behind(fd, result))
+ALSO(pwritev, pwritev64)
 REPLACE(int, ftruncate, (int fd, off_t size), (fd, size), flush_now(fd))
 ALSO(ftruncate, ftruncate64)
 REPLACE(int, fallocate, (int fd, int mode, off_t offset, off_t size), (fd, mode, offset, size), flush_now(fd))

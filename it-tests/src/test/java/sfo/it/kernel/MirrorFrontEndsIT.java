@@ -87,6 +87,27 @@ class MirrorFrontEndsIT extends Scenario {
         records.writeAndVerify(a);
     }
 
+    /** The replica flushes after each request, so a write that is split costs several flushes. */
+    @Test
+    void sendsLargeRequestsAndLimitsDirtyDataWhileMounted() {
+        create(Machines.withoutDisks());
+        a.boot();
+        nbd.must(a, 1, "create", "promote", "format", "serve");
+        String sysfs = Machines.mountedDevice(a, MOUNT).replace("/dev/", "/sys/block/");
+        String requests = a.sh("""
+                count() { awk '{ print $5 }' %s/stat; }
+                before=$(count)
+                dd if=/dev/zero of=%s/data/large bs=1M count=32 conv=fsync
+                echo $(($(count) - before))
+                """.formatted(sysfs, MOUNT));
+        assertThat(Integer.parseInt(requests.strip())).isBetween(32, 3 * 32);
+
+        assertThat(a.output("cat", sysfs + "/bdi/max_ratio").strip()).isNotEqualTo("100");
+        nbd.must(a, 1, "release");
+        assertThat(a.sh("cd " + sysfs + "/bdi; cat min_ratio max_ratio").lines())
+                .containsExactly("0", "100");
+    }
+
     private void resync(Node primary, int generation, String opened) {
         String target = VolumeAdapters.target(opened);
         assertThat(nbd.must(primary, generation, "connect " + target, "await REPLICATING"))

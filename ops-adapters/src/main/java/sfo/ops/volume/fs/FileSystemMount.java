@@ -94,7 +94,7 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
         refuseMereFolder(disk);
         Optional<Mounts.Mount> mount = Mounts.at(point);
         if (mount.isPresent() && (isDeadOf(mount.get(), disk) || isBroken(mount.get(), disk))) {
-            Mounts.unmount(exec, point, call); // Left by a dead front daemon or an I/O error.
+            unmount(point, call); // Left by a dead front daemon or an I/O error.
             mount = Optional.empty();
         }
         if (mount.isPresent() && !isOf(mount.get(), disk)) {
@@ -110,8 +110,30 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
             stamp(resource, point);
         } catch (HostException e) {
             if (mount.isEmpty()) {
-                Mounts.unmount(exec, point, call);
+                unmount(point, call);
             }
+            throw e;
+        }
+        limitDirtyData(point);
+    }
+
+    private void limitDirtyData(Path point) throws HostException {
+        Optional<Mounts.Mount> mount = Mounts.at(point);
+        if (mount.isPresent() && !copies) {
+            DirtyLimit.HOST.set(mount.get(), Mounts.all());
+        }
+    }
+
+    /** The limit goes first, because another volume may take over a loop device as soon as it is free. */
+    private void unmount(Path point, Call call) throws HostException {
+        Optional<Mounts.Mount> mount = Mounts.at(point);
+        if (mount.isPresent() && !copies) {
+            DirtyLimit.HOST.remove(mount.get(), Mounts.all());
+        }
+        try {
+            Mounts.unmount(exec, point, call);
+        } catch (HostException e) {
+            limitDirtyData(point);
             throw e;
         }
     }
@@ -156,7 +178,7 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
             if (before.forcesUnmount()) {
                 BusyMounts.evict(exec, point, call);
             }
-            Mounts.unmount(exec, point, call);
+            unmount(point, call);
         }
         Mounts.awaitFree(exec, disk, call); // Also needed if an earlier revert failed after the unmount.
         CreatedDirectories.remove(point, before.get("folder"));
