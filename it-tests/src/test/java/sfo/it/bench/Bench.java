@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -31,7 +32,7 @@ import sfo.protocol.model.Engine;
 public final class Bench implements Callable<Integer> {
 
     private static final String SLOW_DISK_MODES =
-            "--shares, --disks, --durability, --tickle, --moves, --automatic, --load or --faults";
+            "--shares, --disks, --clients, --large-copy, --tickle, --moves, --automatic, --load or --faults";
 
     private enum Mode {
         namespaces,
@@ -41,7 +42,9 @@ public final class Bench implements Callable<Integer> {
     @Option(names = "--mode", description = "namespaces (default; needs root) or embedded")
     private Mode mode = Mode.namespaces;
 
-    @Option(names = "--runs", description = "how often each thing is measured; 5 by default, and 1 with --applications")
+    @Option(
+            names = "--runs",
+            description = "how often each thing is measured; 5 by default, 3 with --clients, and 1 with --applications")
     private Optional<Integer> runs = Optional.empty();
 
     @Option(names = "--json", paramLabel = "FILE", description = "the figures as JSON, with each run")
@@ -63,7 +66,7 @@ public final class Bench implements Callable<Integer> {
     @Option(
             names = "--engine",
             paramLabel = "ENGINE",
-            description = "for --applications: builtin (default), in namespaces, or drbd, on machines")
+            description = "for --applications and --clients: builtin (default), in namespaces, or drbd, on machines")
     private Optional<Engine> engine = Optional.empty();
 
     @Option(
@@ -83,10 +86,28 @@ public final class Bench implements Callable<Integer> {
     private boolean disks;
 
     @Option(
-            names = "--durability",
+            names = "--clients",
             description =
-                    "instead, and always in namespaces: SMB and NFS transfers with strict and relaxed durability, and WRITE SAME")
-    private boolean durability;
+                    "instead: times and flush counts of SMB, NFS and iSCSI workloads with strict and client durability, beside plain servers")
+    private boolean clients;
+
+    @Option(
+            names = "--tunnel",
+            description =
+                    "for --clients --engine drbd: encrypt the groups' DRBD with WireGuard; the baseline stays unencrypted")
+    private boolean tunnel;
+
+    @Option(
+            names = "--workloads",
+            paramLabel = "REGEX",
+            description = "for --clients: only those whose names match, such as 'smb create'")
+    private Optional<Pattern> workloads = Optional.empty();
+
+    @Option(
+            names = "--large-copy",
+            description =
+                    "instead, and always in namespaces: the wait of an SMB mkdir and the pause of a move during a large NFS copy")
+    private boolean largeCopy;
 
     @Option(
             names = "--scale",
@@ -164,7 +185,9 @@ public final class Bench implements Callable<Integer> {
             return 2;
         }
         try {
-            Shell.LOCAL.output("agent/bin/sfo-archive"); // An installed appliance has the class archive too.
+            if (!clients && !largeCopy) {
+                Shell.LOCAL.output("agent/bin/sfo-archive"); // An installed appliance has the class archive too.
+            }
             Benchmark bench = new Benchmark(runs(), slowDisks);
             measure(bench);
             report(bench.figures());
@@ -177,7 +200,7 @@ public final class Bench implements Callable<Integer> {
     }
 
     private int runs() {
-        return runs.orElse(applications ? 1 : 5);
+        return runs.orElse(applications ? 1 : clients ? 3 : 5);
     }
 
     private Optional<String> invalidOptions() {
@@ -187,16 +210,31 @@ public final class Bench implements Callable<Integer> {
         if (slowDisks && !supportsSlowDisks()) {
             return Optional.of("--slow-disks: expected together with " + SLOW_DISK_MODES);
         }
-        if (!applications && (engine.isPresent() || !events.isEmpty())) {
-            return Optional.of("--events and --engine: expected together with --applications");
+        if (!applications && !events.isEmpty()) {
+            return Optional.of("--events: expected together with --applications");
         }
-        if (applications && (mode == Mode.embedded || !shares.isEmpty())) {
-            return Optional.of("--applications: expected without --mode embedded and --shares");
+        if (!applications && !clients && engine.isPresent()) {
+            return Optional.of("--engine: expected together with --applications or --clients");
+        }
+        if (tunnel && !(clients && engine.equals(Optional.of(Engine.DRBD)))) {
+            return Optional.of("--tunnel: expected together with --clients --engine drbd");
+        }
+        if (!clients && workloads.isPresent()) {
+            return Optional.of("--workloads: expected together with --clients");
+        }
+        if (workloads.isPresent()
+                && clientBenchmark(new Benchmark(runs(), slowDisks)).isEmpty()) {
+            return Optional.of(
+                    "--workloads " + workloads.get() + ": expected part of a name, such as 'smb create' or iscsi");
+        }
+        if ((applications || clients) && (mode == Mode.embedded || !shares.isEmpty())) {
+            return Optional.of("--applications and --clients: expected without --mode embedded and --shares");
         }
         long benchmarks = Stream.of(
                         applications,
                         disks,
-                        durability,
+                        clients,
+                        largeCopy,
                         journal,
                         !scale.isEmpty(),
                         automatic,
@@ -218,7 +256,15 @@ public final class Bench implements Callable<Integer> {
                 && scale.isEmpty()
                 && against == null
                 && !monitoring
-                && (disks || durability || automatic || faults || load > 0 || moves || tickle || !shares.isEmpty());
+                && (disks
+                        || clients
+                        || largeCopy
+                        || automatic
+                        || faults
+                        || load > 0
+                        || moves
+                        || tickle
+                        || !shares.isEmpty());
     }
 
     private void measure(Benchmark bench) throws IOException {
@@ -227,8 +273,10 @@ public final class Bench implements Callable<Integer> {
                     bench, engine.orElse(Engine.BUILTIN), events.isEmpty() ? EnumSet.allOf(Disruption.class) : events);
         } else if (disks) {
             DiskBenchmark.measure(bench);
-        } else if (durability) {
-            DurabilityBenchmark.measure(bench);
+        } else if (clients) {
+            clientBenchmark(bench).measure(tunnel);
+        } else if (largeCopy) {
+            LargeCopyBenchmark.measure(bench);
         } else if (journal) {
             JournalBenchmark.measure(bench);
         } else if (!scale.isEmpty()) {
@@ -255,8 +303,12 @@ public final class Bench implements Callable<Integer> {
         shares.forEach(count -> ShareBenchmark.failovers(bench, count));
     }
 
+    private ClientBenchmark clientBenchmark(Benchmark bench) {
+        return new ClientBenchmark(bench, engine.orElse(Engine.BUILTIN), workloads.orElse(Pattern.compile("")));
+    }
+
     private void report(List<Figure> figures) throws IOException {
-        if (!applications) {
+        if (!applications && !clients) {
             String title = journal || load > 0 || !scale.isEmpty() ? "one run" : "median of " + runs();
             System.out.printf("%-52s %9s %-4s %8s %6s%n", title, "", "", disks ? "plain" : "limit", "ratio");
             figures.forEach(figure -> System.out.println(figure.line()));

@@ -23,7 +23,7 @@ import sfo.testing.SimulatedDisk;
 /** What all benchmarks share: the options, the clusters and the figures that have been measured. */
 public final class Benchmark {
     final int runs;
-    private final boolean slowDisks;
+    final boolean slowDisks;
     private final Map<String, Figure> figures = new LinkedHashMap<>();
 
     Benchmark(int runs, boolean slowDisks) {
@@ -98,7 +98,7 @@ public final class Benchmark {
 
     /** Makes the median of the baseline the limit of a figure. */
     void compare(String name, String baseline) {
-        double limit = Objects.requireNonNull(figures.get(baseline)).median();
+        double limit = figure(baseline).median();
         figures.computeIfPresent(name, (key, figure) -> new Figure(name, figure.unit(), figure.runs(), limit));
     }
 
@@ -106,6 +106,10 @@ public final class Benchmark {
     void compareAndDrop(String name, String baseline) {
         compare(name, baseline);
         figures.remove(baseline);
+    }
+
+    Figure figure(String name) {
+        return Objects.requireNonNull(figures.get(name), name);
     }
 
     List<Figure> figures() {

@@ -2,6 +2,7 @@ package sfo.it.bench;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** A repeated measurement.
  * @param unit the unit of the runs and the limit
@@ -23,6 +24,13 @@ public record Figure(String name, String unit, List<Double> runs, double limit) 
     @JsonProperty
     public double ratio() {
         return limit == 0 ? 0 : Math.round(100 * median() / limit) / 100.0;
+    }
+
+    /** The median of each run's ratio to the same run of the baseline. */
+    double medianRatioTo(Figure baseline) {
+        return median(IntStream.range(0, runs.size())
+                .mapToObj(run -> runs.get(run) / baseline.runs.get(run))
+                .toList());
     }
 
     String line() {

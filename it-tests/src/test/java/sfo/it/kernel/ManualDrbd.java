@@ -6,7 +6,7 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.Wait;
 
 /** The DRBD resource {@code r0}, which an administrator has configured on a and b. */
-final class ManualDrbd {
+public final class ManualDrbd {
     static final String FILE = "/etc/drbd.d/r0.res";
 
     private static final String CONFIGURE = """
@@ -32,7 +32,7 @@ final class ManualDrbd {
     }
 
     /** Boots the machines and connects the resource. It needs no resync, because the backings are blank. */
-    static void create(Cluster cluster, String backing) {
+    public static void create(Cluster cluster, String backing) {
         Machines.atBoot(cluster, CONFIGURE.replace("BACKING", backing));
         Machines.boot(cluster);
         cluster.members().forEach(member -> member.sh("drbdadm create-md --force r0; drbdadm up r0"));

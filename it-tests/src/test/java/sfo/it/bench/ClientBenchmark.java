@@ -1,0 +1,166 @@
+package sfo.it.bench;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import sfo.it.bench.ClientStacks.Stack;
+import sfo.it.bench.ClientWorkload.Action;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.ClusterSpec;
+import sfo.it.cluster.Need;
+import sfo.it.cluster.machine.Tunnels;
+import sfo.protocol.model.Engine;
+import sfo.testing.SimulatedDisk;
+
+/** Everyday work over SMB, NFS and iSCSI, compared with plain servers on a single disk and on hand-configured DRBD. */
+final class ClientBenchmark {
+    private static final List<String> SIDES = List.of("active", "standby");
+
+    /** Prints microseconds. */
+    private static final String TIMED_SYNC =
+            "start=${EPOCHREALTIME/[.,]}; sync -f $0; echo $((${EPOCHREALTIME/[.,]} - start))";
+
+    /** The FUSE front end's file has a page cache too. */
+    private static final String DROP_CACHES = """
+            for file in $(find $0 -name list -prune -o -size +4M -print; cat /sys/dev/block/$(mountpoint -d $0)/loop/backing_file); do
+                [ ! -e $file ] || dd if=$file iflag=nocache count=0
+            done
+            """;
+
+    private final Benchmark bench;
+    private final Engine engine;
+    private final int mebibytes;
+    private final int listedFiles;
+    private final List<List<ClientWorkload>> selected;
+
+    /** @param workloads selects every series in which it finds a workload's name */
+    ClientBenchmark(Benchmark bench, Engine engine, Pattern workloads) {
+        this.bench = bench;
+        this.engine = engine;
+        boolean small = bench.slowDisks || engine == Engine.DRBD;
+        mebibytes = small ? 8 : 96;
+        listedFiles = small ? 500 : 5000;
+        selected = Stream.of("smb", "nfs", "iscsi")
+                .flatMap(protocol -> ClientWorkload.series(protocol, mebibytes, small ? 16 : 120, listedFiles).stream())
+                .filter(series -> series.stream().map(ClientWorkload::toString).anyMatch(workloads.asPredicate()))
+                .toList();
+    }
+
+    boolean isEmpty() {
+        return selected.isEmpty();
+    }
+
+    /** @param tunnel whether the groups' DRBD links are encrypted */
+    void measure(boolean tunnel) {
+        ClusterSpec spec = ClusterSpec.needing(
+                        Need.REAL_SERVERS, engine == Engine.DRBD ? Need.OWN_KERNEL : Need.LOCAL_AGENTS)
+                .tools("gcc", "tgtd", "nbdfuse");
+        try (Cluster cluster = (tunnel ? spec.beforeStart(Tunnels::enable) : spec).create()) {
+            List<Stack> stacks = new ClientStacks(cluster, engine, bench.slowDisks, mebibytes).start();
+            stacks.forEach(stack -> prepare(cluster, stack));
+            if (bench.slowDisks) {
+                cluster.nodes().stream()
+                        .flatMap(node -> node.disks().stream())
+                        .forEach(disk -> disk.drive().setFlushTime(SimulatedDisk.SLOW_FLUSH));
+            }
+            bench.repeat("clients", round -> runRound(cluster, stacks, round));
+            // A mirror that lost its replica would have been measured without it.
+            ClientStacks.GROUPS.forEach(group -> cluster.home().sfo.must("move " + group + " --dry-run"));
+            print(stacks);
+            if (tunnel) {
+                String sent = cluster.home()
+                        .sh("wg show all transfer | awk '{ sent += $4 } END { printf \"%d\", sent / 2^20 }'");
+                System.out.println(
+                        "The tunnel carried " + sent + " MiB. The machines' emulated processor overstates its cost.");
+            }
+        }
+    }
+
+    /** Fills the LUN, so that every round overwrites allocated blocks. */
+    private void prepare(Cluster cluster, Stack stack) {
+        new ClientWorkload("iscsi", Action.WRITE, mebibytes, 1024, 1).run(cluster, stack.url("iscsi"), "fill");
+        cluster.home()
+                .sh(
+                        "cd %s; for d in smb nfs; do mkdir $d/list; seq -f $d/list/%%g.txt %s | xargs touch; done; sync -f ."
+                                .formatted(stack.root(), listedFiles));
+    }
+
+    /** The machine's speed drifts, so the stacks take turns at each series, in an order that changes with the round. */
+    private void runRound(Cluster cluster, List<Stack> stacks, int round) {
+        List<Stack> turns = new ArrayList<>(stacks);
+        Collections.rotate(turns, round);
+        for (List<ClientWorkload> series : selected) {
+            String prefix = "work" + round + "-" + selected.indexOf(series);
+            for (Stack stack : turns) {
+                series.forEach(workload -> time(cluster, stack, workload, prefix));
+                // Truncating frees the space of a file that the NFS server keeps open.
+                cluster.home()
+                        .sh("cd %s; for f in */%s-?; do [ ! -e $f ] || : >$f; done; rm -f */work*; sync -f ."
+                                .formatted(stack.root(), prefix));
+            }
+        }
+    }
+
+    /** The time of a write includes storing what is still in the server's memory. */
+    private void time(Cluster cluster, Stack stack, ClientWorkload workload, String prefix) {
+        if (workload.action() == Action.READ) {
+            cluster.home().output("sh", "-ec", DROP_CACHES, stack.root());
+        } else if (workload.action() == Action.DELETE) {
+            cluster.home().output("sync", "-f", stack.root());
+        }
+        List<Long> before = stack.flushes();
+        double millis = workload.run(cluster, stack.url(workload.protocol()), prefix);
+        if (workload.action() == Action.WRITE) {
+            millis += Double.parseDouble(cluster.home().output("bash", "-ec", TIMED_SYNC, stack.root())) / 1e3;
+        }
+        List<Long> after = stack.flushes();
+        bench.add(timeFigure(workload, stack), "ms", millis, 0);
+        for (int side = 0; side < after.size(); side++) {
+            bench.add(
+                    flushFigure(workload, stack, side),
+                    "",
+                    (after.get(side) - before.get(side)) / (double) workload.count(),
+                    0);
+        }
+    }
+
+    private static String timeFigure(ClientWorkload workload, Stack stack) {
+        return workload + ": " + stack.name();
+    }
+
+    private static String flushFigure(ClientWorkload workload, Stack stack, int side) {
+        return timeFigure(workload, stack) + ", flushes per operation on the " + SIDES.get(side);
+    }
+
+    private void print(List<Stack> stacks) {
+        List<Stack> baselines = stacks.subList(0, stacks.size() - ClientStacks.GROUPS.size());
+        System.out.println("Medians of " + bench.runs + " rounds: time, ratio to the plain servers,"
+                + (engine == Engine.DRBD ? " ratio to those on manually configured DRBD," : "")
+                + " [flushes per operation, active + standby]");
+        for (ClientWorkload workload : selected.stream().flatMap(List::stream).toList()) {
+            System.out.printf("%-37s", workload);
+            stacks.forEach(stack -> System.out.print(" | " + cell(workload, stack, baselines)));
+            System.out.println();
+        }
+    }
+
+    private String cell(ClientWorkload workload, Stack stack, List<Stack> baselines) {
+        Figure time = bench.figure(timeFigure(workload, stack));
+        StringBuilder cell = new StringBuilder(String.format(Locale.ROOT, "%s %4.0f ms", stack.name(), time.median()));
+        baselines.stream()
+                .takeWhile(baseline -> !baseline.equals(stack))
+                .map(baseline -> time.medianRatioTo(bench.figure(timeFigure(workload, baseline))))
+                .forEach(ratio -> cell.append(String.format(Locale.ROOT, " %5.2fx", ratio)));
+        List<String> flushes = new ArrayList<>();
+        for (int side = 0; side < stack.drives().size(); side++) {
+            flushes.add(String.format(
+                    Locale.ROOT,
+                    "%.1f",
+                    bench.figure(flushFigure(workload, stack, side)).median()));
+        }
+        return cell + " [" + String.join(" + ", flushes) + "]";
+    }
+}
