@@ -43,7 +43,8 @@ static bool is_exempt(int fd) {
     char path[PATH_MAX + 1];
     /* Another name of the file may be in a strict share. Samba opens files by name, but NFS handles have none. */
     bool named = fstat(fd, &file) == 0 && (is_smbd() || S_ISDIR(file.st_mode) || file.st_nlink <= 1);
-    bool exempt = named && !writes_through(fd) && path_of(fd, path) && rules_exempt(strcat(path, "/"));
+    named = named && path_of(fd, path) && (file.st_nlink == 0 || !strstr(path, " (deleted)"));
+    bool exempt = named && !writes_through(fd) && rules_exempt(strcat(path, "/"));
     errno = saved;
     return exempt;
 }
