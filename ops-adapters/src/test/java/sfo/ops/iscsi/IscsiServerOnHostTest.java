@@ -116,7 +116,7 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
                 }
             }
         }
-        int sync = 04010000;
+        int sync = 010000; // O_DSYNC
         assertThat(flags)
                 .hasSize(1)
                 .allSatisfy(info -> assertThat(

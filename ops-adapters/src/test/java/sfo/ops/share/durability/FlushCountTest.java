@@ -60,6 +60,19 @@ class FlushCountTest extends ServedDisk {
     }
 
     @Test
+    void parallelSmbClientsShareCommits() throws Exception {
+        serve("ext4", ServerSettings.DEFAULT);
+        sh("echo text >small");
+        disk.setFlushTime(SimulatedDisk.SLOW_FLUSH.multipliedBy(4));
+        String clients =
+                "cd $0; for n in $(seq 8); do smbclient -s/dev/null -N //$1/guest -c \"$(printf \"put small $n-%s;\" $(seq 10))\" & done; wait";
+
+        assertThat(flushesOf(() -> run(in(host.client), "sh", "-c", clients, dir, ServerHost.ADDRESS)))
+                .isLessThan(80 * 3);
+        assertThat(afterPowerCut("ext4").tree().values()).hasSize(80).allMatch(file -> file.containsValue("text\n"));
+    }
+
+    @Test
     void anIscsiOverwriteTakesOneFlush() throws Exception {
         serve("ext4", ServerSettings.DEFAULT);
         // Each write then has a new timestamp.
