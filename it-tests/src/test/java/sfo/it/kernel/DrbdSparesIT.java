@@ -22,6 +22,8 @@ class DrbdSparesIT extends Scenario {
     void theTunnelFollowsTheReplica() {
         moveReplica(Machines.withDisks(32).tools("wg").beforeStart(Tunnels::enable));
         assertThat(a.sh("wg show all peers").lines()).hasSize(1);
+        // b has had both ends of the tunnel: one with a, and the other with c.
+        assertThat(b.sh("dmesg | grep drbd")).doesNotContain("bind before");
     }
 
     private void moveReplica(ClusterSpec machines) {

@@ -90,6 +90,10 @@ record WireGuardDevice(Exec exec, int port) {
     void assignAddress(End own, Call call) throws HostException {
         removeAddress(own.other(), call);
         if (!hasAddress(own)) {
+            if (exists()) {
+                // A former peer may have had this end. Its route would keep DRBD from binding the address.
+                exec.need(call, "ip", "-4", "route", "flush", "table", "local", "dev", name());
+            }
             exec.need(call, "ip", "address", "replace", own.address(port) + "/32", "dev", "lo");
         }
     }
@@ -156,10 +160,7 @@ record WireGuardDevice(Exec exec, int port) {
         String mtu = String.valueOf(mtuAt(local).orElse(ETHERNET_MTU) - OVERHEAD);
         exec.need(call, "ip", "link", "set", name(), "mtu", mtu, "up");
         // Only a route in the local table takes precedence over the one for 127.0.0.0/8.
-        exec.need(
-                call,
-                List.of("ip", "-4", "-batch", "-"),
-                "route flush table local dev %1$s\nroute replace table local %2$s dev %1$s\n".formatted(name(), inner));
+        exec.need(call, "ip", "route", "replace", "table", "local", inner, "dev", name());
     }
 
     /** Whether the peer has answered since {@link #connect}. */
