@@ -120,8 +120,11 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             if (side.backing(volume).isPresent()) {
                 side.freeze().recover();
                 side.suspension("paused").recover();
-                side.publish(volume);
-                side.layer(volume).recover(Call.within(INSPECT_TIMEOUT));
+                try {
+                    side.publish(volume);
+                } finally {
+                    side.layer(volume).recover(Call.within(INSPECT_TIMEOUT));
+                }
             }
         } catch (HostException e) {
             LOG.warn("Cannot configure DRBD for {}/{}: {}", side.file.group, side.file.volume, e.getMessage());
