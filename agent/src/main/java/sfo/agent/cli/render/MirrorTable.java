@@ -78,7 +78,7 @@ public final class MirrorTable {
                     .backing()
                     .forEach((member, path) -> table.row(
                             row.name(),
-                            String.valueOf(row.volume().port()),
+                            row.volume().port() + (row.volume().hasTunnel() ? " (UDP, encrypted)" : ""),
                             member,
                             path
                                     + row.volume()

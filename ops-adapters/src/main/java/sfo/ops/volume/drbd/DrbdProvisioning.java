@@ -37,6 +37,10 @@ final class DrbdProvisioning implements DrbdProvider {
         if (!DrbdMirror.lacks().isEmpty()) {
             throw new HostException("the DRBD module or drbd-utils is missing; for details, run: sfo plugin list");
         }
+        if (files.encrypts() && !DrbdMirror.canEncrypt()) {
+            throw new HostException(
+                    "the setting encrypt-drbd needs the WireGuard module and the package wireguard-tools");
+        }
         DrbdUsage usage = DrbdUsage.read(exec, "", call);
         usage.minors().addAll(DrbdUsage.activeMinors());
         usage.ports().addAll(DrbdUsage.listeningPorts());

@@ -183,11 +183,20 @@ final class DrbdPlanning {
                                         .filter(survey -> survey.supports(Feature.MANAGED_DRBD))
                                         .count()
                                 < group.members().size()
-                        ? completedFuture(false)
-                        : replicas.surveyDrbd(group, volume)
-                                .thenApply(replies -> replies.stream()
-                                        .allMatch(reply -> reply.drbd().isPresent())))
-                .thenApply(possible -> possible ? "\nEvery member has DRBD: --engine drbd gives faster writes." : "");
+                        ? completedFuture("")
+                        : replicas.surveyDrbd(group, volume).thenApply(DrbdPlanning::advice));
+    }
+
+    private static String advice(List<ReplicaCreated> replies) {
+        List<ManagedDrbd.Survey> surveys =
+                replies.stream().flatMap(reply -> reply.drbd().stream()).toList();
+        if (surveys.size() < replies.size()) {
+            return "";
+        }
+        return "\nEvery member has DRBD: --engine drbd gives faster writes"
+                + (surveys.stream().anyMatch(ManagedDrbd.Survey::encrypts)
+                        ? "."
+                        : ", but is not encrypted without the setting encrypt-drbd.");
     }
 
     /** The port that a firewall must allow, and whether the link is encrypted. */
