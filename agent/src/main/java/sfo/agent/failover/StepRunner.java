@@ -34,14 +34,19 @@ import sfo.protocol.plan.Step;
  */
 public final class StepRunner implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(StepRunner.class);
-    private static final int THREADS = 16;
+
+    /** Steps and liveness probes mostly wait, and a group runs three at once. Lease renewals queue behind them. */
+    private static final int THREADS = 32;
+
+    private static final int WAITING_THREADS = 16;
+
     private static final Duration IDLE = Duration.ofSeconds(5);
 
     private final Host host;
     private final Map<Class<?>, Adapter<?>> adapters = new LinkedHashMap<>();
     private final Map<String, CompletableFuture<?>> lastAsked = new ConcurrentHashMap<>();
-    private final ExecutorService pool = pool();
-    private final ExecutorService waits = pool();
+    private final ExecutorService pool = pool(THREADS);
+    private final ExecutorService waits = pool(WAITING_THREADS);
     final SystemShutdown shutdown = new SystemShutdown();
 
     /** The result of an apply or revert. {@code error} is empty on success. */
@@ -64,14 +69,14 @@ public final class StepRunner implements AutoCloseable {
      * Reuses the most recently idle thread, so that unneeded ones expire; each costs 80 KiB. Blocked threads are not
      * replaced.
      */
-    private static ExecutorService pool() {
+    private static ExecutorService pool(int threads) {
         return new ForkJoinPool(
-                THREADS,
+                threads,
                 StepRunner::thread,
                 null,
                 true,
                 0,
-                THREADS,
+                threads,
                 0,
                 full -> true,
                 IDLE.toSeconds(),

@@ -50,7 +50,6 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.MirrorState;
-import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
 
@@ -88,7 +87,6 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
 
     private final GroupEnvironment around;
     private final ActorContext<Command> context;
-    private final TimerScheduler<Command> timers;
     private final ActorRef<Mirrors.Command> mirrorKeeper;
     private final ActorRef<Object> registry;
     private final ActorRef<List<MirrorState>> mirrorStates;
@@ -119,7 +117,6 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
         this.mirrorKeeper = mirrorKeeper;
         this.registry = registry;
         this.context = context;
-        this.timers = timers;
         context.setLoggerName(GroupMember.class);
         @SuppressWarnings("unchecked")
         Class<List<MirrorState>> states = (Class<List<MirrorState>>) (Class<?>) List.class;
@@ -292,7 +289,6 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
 
     /** Called when the journal has been replayed, at startup or after a failed write. */
     private void recovered(GroupState state) {
-        timers.startTimerWithFixedDelay(new In(new Input.Tick()), Timings.HEARTBEAT);
         tellHolding(state);
         answerLostDecision();
         carryOut(state, decide(state, new Input.JournalRead()));

@@ -108,6 +108,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     private final ActorRef<Services.Command> services;
     private final ActorRef<UserKeeper.Command> users;
     private final ActorRef<DrillTimer.Command> drills;
+    private final ActorRef<Ticker.Command> ticker;
     private final Map<String, ActorRef<GroupMember.Command>> members = new HashMap<>();
     private final Map<String, CompletableFuture<MirrorMessage.ReplicaCreated>> replicas = new HashMap<>();
     private final Map<String, CompletableFuture<SurveyView>> surveys = new HashMap<>();
@@ -141,6 +142,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                         around.host().mirror()::verification),
                                 Clock.systemUTC()),
                         "services");
+        this.ticker = context.spawn(Ticker.create(), "ticker");
         this.drills = context.spawn(DrillTimer.create(around), "drills");
         this.users = around.host()
                 .userAccounts()
@@ -287,9 +289,12 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     }
 
     private ActorRef<GroupMember.Command> member(String group) {
-        return members.computeIfAbsent(
-                group,
-                name -> context.spawn(GroupMember.create(name, around, mirrors, context.getSelf()), "group-" + name));
+        return members.computeIfAbsent(group, name -> {
+            ActorRef<GroupMember.Command> member =
+                    context.spawn(GroupMember.create(name, around, mirrors, context.getSelf()), "group-" + name);
+            ticker.tell(new Ticker.Add(member));
+            return member;
+        });
     }
 
     private Effect<RegistryEvent, Known> survey(Known known, Survey c) {
