@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -49,6 +50,8 @@ public final class Exec {
      * the agent ends.
      */
     private static final List<String> SHIELD = List.of("setsid", "--wait", "env", "--ignore-signal=PIPE");
+
+    private static final ExecutorService PIPES = DaemonThreads.pool("exec-pipe");
 
     private static final String LAUNCH = "jdk.lang.Process.launchMechanism";
 
@@ -351,8 +354,6 @@ public final class Exec {
     }
 
     static void thread(Runnable work) {
-        Thread thread = new Thread(work, "exec-pipe");
-        thread.setDaemon(true);
-        thread.start();
+        PIPES.execute(work);
     }
 }

@@ -5,7 +5,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -13,11 +12,7 @@ import sfo.ops.api.HostException;
 
 /** Work that may hang. It runs on a thread of its own, one run at a time, and callers see its last result. */
 public final class Probe<T> {
-    private static final ExecutorService THREADS = Executors.newCachedThreadPool(work -> {
-        Thread thread = new Thread(work, "probe");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private static final ExecutorService THREADS = DaemonThreads.pool("probe");
 
     private CompletableFuture<Void> run = CompletableFuture.completedFuture(null);
     private OptionalLong startedAt = OptionalLong.empty();

@@ -9,12 +9,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.DaemonThreads;
+import sfo.ops.exec.ProcFs;
 
 /**
  * A network namespace: the agent's own, or a named one.
@@ -27,6 +30,12 @@ public record Namespace(Optional<String> name) {
 
     static final Path FOLDER = Path.of("/var/run/netns");
     static final String PREFIX = "sfo-";
+
+    private static final Path CURRENT = Path.of("/proc/thread-self/ns/net");
+    private static final Path OWN_ID = ProcFs.target(OWN.path());
+
+    /** Every group needs one several times a second, and a new thread would cost more than its work. */
+    private static final ExecutorService THREADS = DaemonThreads.pool("netns");
 
     public static Namespace named(String name) {
         return new Namespace(Optional.of(name));
@@ -109,15 +118,16 @@ public record Namespace(Optional<String> name) {
         }
     }
 
-    /** Runs {@code work} on a temporary thread in this namespace. Sockets that it opens stay in the namespace. */
+    /** Runs {@code work} on another thread in this namespace. Sockets that it opens stay in the namespace. */
     public <T> T call(Callable<T> work, Call call) throws HostException {
-        FutureTask<T> task = new FutureTask<>(() -> {
+        Future<T> task = THREADS.submit(() -> {
             enter();
-            return work.call();
+            try {
+                return work.call();
+            } finally {
+                OWN.enter();
+            }
         });
-        Thread thread = new Thread(task, "netns-" + this);
-        thread.setDaemon(true);
-        thread.start();
         try {
             // The margin lets the work report its own, more specific timeout.
             return task.get(call.left().toMillis() + 200, TimeUnit.MILLISECONDS);
@@ -134,8 +144,12 @@ public record Namespace(Optional<String> name) {
         }
     }
 
+    /**
+     * Does nothing if the thread is there already, so that the agent's own namespace needs no privilege. An idle thread must
+     * not stay in a group's namespace, which it would keep alive.
+     */
     private void enter() throws HostException {
-        if (name.isEmpty()) {
+        if (name.isEmpty() && ProcFs.target(CURRENT).equals(OWN_ID)) {
             return;
         }
         try {
