@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
@@ -36,6 +38,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Target;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.Hello;
 
@@ -44,6 +47,10 @@ final class EffectRunner {
     private static final Logger log = LoggerFactory.getLogger(GroupMember.class);
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final Duration LEASE = Duration.ofSeconds(2);
+
+    /** By then the servers' probes have closed their connections, which would make the list look outdated. */
+    private static final Executor BETWEEN_TICKS =
+            CompletableFuture.delayedExecutor(Timings.HEARTBEAT.toMillis() / 2, TimeUnit.MILLISECONDS, Runnable::run);
 
     private static final BiConsumer<EffectRunner, MemberEffect> EFFECTS = new Dispatch<MemberEffect, EffectRunner>(
                     MemberEffect.class)
@@ -74,7 +81,7 @@ final class EffectRunner {
                     (r, e) -> r.tellMirrors(new MirrorInput.Release(e.volume(), e.link(), e.discardable())))
             .on(MemberEffect.EndLinks.class, (r, e) -> r.tellMirrors(new MirrorInput.EndLinks(e.links())))
             .on(MemberEffect.SayHello.class, (r, e) -> r.around.peers().sayHello())
-            .on(MemberEffect.ListConnections.class, (r, e) -> r.listConnections())
+            .on(MemberEffect.ListConnections.class, (r, e) -> BETWEEN_TICKS.execute(r::listConnections))
             .on(MemberEffect.Down.class, (r, e) -> r.around.peers().down(e.appliance()))
             .on(MemberEffect.PassUntil.class, EffectRunner::passUntil)
             .on(
@@ -279,7 +286,7 @@ final class EffectRunner {
         around.runner().blocking(() -> around.host().connections(me.group())).whenComplete((found, error) -> {
             if (error == null) {
                 comesIn.accept(new Input.Connected(found));
-            } else {
+            } else if (!(error instanceof RejectedExecutionException)) { // The agent may have stopped meanwhile.
                 log.warn("failed to list the client connections of group {}: {}", me.group(), message(error));
             }
         });

@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Cidr;
@@ -32,6 +32,7 @@ public final class Connections {
     private static final Pattern SPACES = Pattern.compile("\\s+");
     private static final String ESTABLISHED = "01";
     private static final String LISTENS = "0A";
+    private static final Duration MAX_AGE = Duration.ofSeconds(30);
 
     /** Written {@code client:port server:port}, IPv6 addresses in brackets. */
     record Connection(InetAddress client, int clientPort, InetAddress server, int serverPort) {
@@ -72,7 +73,21 @@ public final class Connections {
     }
 
     /** The cached connections, and the counters at the time they were read. */
-    private record Seen(List<String> counters, List<String> connections) {}
+    private record Seen(Counters counters, long nanos, List<String> connections) {}
+
+    /** The numbers of accepted, of opened and of currently established TCP connections. */
+    record Counters(long accepted, long opened, long established) {
+        /**
+         * Whether the clients' connections are those of an earlier time. A probe over loopback counts as both accepted and
+         * opened. So, rarely, do a reconnecting client and a server's own connection, which is why the age is limited.
+         */
+        boolean showSameClients(Counters earlier, Duration age) {
+            return equals(earlier)
+                    || (established == earlier.established
+                            && accepted - opened == earlier.accepted - earlier.opened
+                            && age.compareTo(MAX_AGE) < 0);
+        }
+    }
 
     private final Map<String, Seen> latest = new ConcurrentHashMap<>();
 
@@ -86,25 +101,28 @@ public final class Connections {
         Seen before = latest.get(group);
         Seen now = host.call(
                 () -> {
-                    List<String> counters = counters(Files.readAllLines(Path.of("/proc/thread-self/net/snmp")));
-                    return before != null && before.counters.equals(counters)
+                    long nanos = System.nanoTime();
+                    Counters counters = counters(Files.readAllLines(Path.of("/proc/thread-self/net/snmp")));
+                    return before != null
+                                    && counters.showSameClients(before.counters, Duration.ofNanos(nanos - before.nanos))
                             ? before
-                            : new Seen(counters, parse(tables()));
+                            : new Seen(counters, nanos, counters.established == 0 ? List.of() : parse(tables()));
                 },
                 Call.within(Duration.ofSeconds(2)));
         latest.put(group, now);
         return now.connections;
     }
 
-    /** The numbers of accepted and of currently established TCP connections, from {@code net/snmp}. */
-    static List<String> counters(List<String> snmp) {
+    /** Parses {@code net/snmp}. */
+    static Counters counters(List<String> snmp) {
         List<List<String>> tcp = snmp.stream()
                 .filter(line -> line.startsWith("Tcp:"))
-                .map(line -> List.of(SPACES.split(line, -1)))
+                .map(line -> List.of(line.split(" ", -1)))
                 .toList();
-        return Stream.of("PassiveOpens", "CurrEstab")
-                .map(name -> tcp.get(1).get(tcp.get(0).indexOf(name)))
-                .toList();
+        ToLongFunction<String> value =
+                name -> Long.parseLong(tcp.get(1).get(tcp.get(0).indexOf(name)));
+        return new Counters(
+                value.applyAsLong("PassiveOpens"), value.applyAsLong("ActiveOpens"), value.applyAsLong("CurrEstab"));
     }
 
     private static List<String> tables() throws IOException {

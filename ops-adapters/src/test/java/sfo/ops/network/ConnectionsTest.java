@@ -3,8 +3,10 @@ package sfo.ops.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import sfo.ops.network.Connections.Counters;
 import sfo.protocol.model.Invalid;
 
 class ConnectionsTest {
@@ -40,7 +42,26 @@ class ConnectionsTest {
                         "Ip: 2",
                         "Tcp: MaxConn ActiveOpens PassiveOpens CurrEstab",
                         "Tcp: -1 7 14975 8")))
-                .containsExactly("14975", "8");
+                .isEqualTo(new Counters(14975, 7, 8));
+    }
+
+    @Test
+    void onlyClientsMakeTheListOutdated() {
+        Counters before = new Counters(10, 7, 3);
+        Duration second = Duration.ofSeconds(1);
+
+        assertThat(new Counters(12, 9, 3).showSameClients(before, second))
+                .as("two probes")
+                .isTrue();
+        assertThat(new Counters(13, 9, 3).showSameClients(before, second))
+                .as("two probes and a reconnection")
+                .isFalse();
+        assertThat(new Counters(10, 7, 2).showSameClients(before, second))
+                .as("a disconnection")
+                .isFalse();
+        assertThat(new Counters(12, 9, 3).showSameClients(before, Duration.ofMinutes(1)))
+                .as("an old list")
+                .isFalse();
     }
 
     @Test
