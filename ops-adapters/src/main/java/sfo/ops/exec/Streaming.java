@@ -65,7 +65,8 @@ public final class Streaming implements AutoCloseable {
         }
     }
 
-    void endInput() {
+    /** Closes the command's input, without waiting for it to exit. */
+    public void endInput() {
         try {
             process.getOutputStream().close();
         } catch (IOException closedByTheCommand) {

@@ -3,29 +3,26 @@ package sfo.ops.health;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
-import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.exec.Exec;
-import sfo.ops.volume.DiskProbe;
+import sfo.ops.health.ProbeProcess.Reply;
+import sfo.ops.health.ProbeProcess.Request;
 import sfo.ops.volume.fs.Mounts;
 
 /**
  * Finds out why clients cannot create a file on a volume. It creates one only in the agent's own directory, where
- * clients do not see it, and inspects the directories of the shares. Child processes do both, because either may hang.
+ * clients do not see it, and inspects the directories of the shares. A child process does both, because either may hang.
  *
  * @param shares the directories in which clients may create files
  */
-record FileCreation(Exec exec, Path point, List<Path> shares) {
-    /** The maximum number of directories on one command line. */
-    private static final int BATCH = 200;
+record FileCreation(ProbeProcess process, Path point, List<Path> shares) {
+    /** BTRFS_SUPER_MAGIC, see statfs(2). */
+    private static final String BTRFS = "9123683e";
 
     /**
      * The space that statfs(2) reports as available to users other than root. Within a project or dataset, that
      * reflects its quota.
      */
     private record Space(long freeBlocks, long blocks, long freeInodes, long inodes, String type) {
-        static final String FORMAT = "--format=%a %b %d %c %T";
 
         static Space parse(String line) {
             String[] fields = line.strip().split(" ", 5);
@@ -46,43 +43,30 @@ record FileCreation(Exec exec, Path point, List<Path> shares) {
     }
 
     /** Finds the obstacles that can be detected without a write. */
-    Optional<String> inspect(Call call) throws HostException {
-        for (int from = 0; from < shares.size(); from += BATCH) {
-            Optional<String> obstacle = inspect(shares.subList(from, Math.min(shares.size(), from + BATCH)), call);
-            if (obstacle.isPresent()) {
-                return obstacle;
+    Optional<String> inspect() throws HostException {
+        for (Path share : shares) {
+            Reply space = process.ask(Request.SPACE, share);
+            if (!space.ok()) {
+                return Optional.of("the directory of a share is not accessible: " + share + ": " + space.error());
+            }
+            if (!process.ask(Request.ACCESS, share).ok()) {
+                return Optional.of("directory " + share + " is immutable (chattr +i) or on a read-only mount");
+            }
+            Optional<String> shortage = Space.parse(space.result()).shortage();
+            if (shortage.isPresent()) {
+                return volumeSpace()
+                        .flatMap(FileCreation::full)
+                        .or(() -> Optional.of("the quota of " + share + " leaves " + shortage.get()));
             }
         }
-        return Optional.empty();
+        return shares.isEmpty() ? Optional.empty() : volumeSpace().flatMap(FileCreation::full);
     }
 
-    private Optional<String> inspect(List<Path> directories, Call call) throws HostException {
-        List<String> names = directories.stream().map(Path::toString).toList();
-        Exec.Output locked =
-                run(call, List.of("find", "-H"), names, "-maxdepth", "0", "!", "-writable", "-print", "-quit");
-        if (!locked.out().isEmpty()) {
-            return Optional.of(
-                    "directory " + locked.out().strip() + " is immutable (chattr +i) or on a read-only mount");
-        }
-        Exec.Output stat = run(call, List.of("stat", "--file-system", Space.FORMAT, point.toString()), names);
-        if (!stat.ok()) {
-            return Optional.of("the directory of a share is not accessible: "
-                    + stat.err().lines().findFirst().orElse(""));
-        }
-        List<Space> spaces = stat.out().lines().map(Space::parse).toList();
-        Optional<String> obstacle = full(spaces.get(0));
-        for (int i = 0; i < names.size() && obstacle.isEmpty(); i++) {
-            String name = names.get(i);
-            obstacle = spaces.get(i + 1).shortage().map(lack -> "the quota of " + name + " leaves " + lack);
-        }
-        return obstacle;
-    }
-
-    private Exec.Output run(Call call, List<String> command, List<String> names, String... rest) throws HostException {
-        return exec.run(
-                call,
-                Stream.of(command, names, List.of(rest)).flatMap(List::stream).toList(),
-                "");
+    /** Empty if the volume has just failed, which the next write reports. */
+    private Optional<Space> volumeSpace() throws HostException {
+        return Optional.of(process.ask(Request.SPACE, point))
+                .filter(Reply::ok)
+                .map(reply -> Space.parse(reply.result()));
     }
 
     private static Optional<String> full(Space volume) {
@@ -90,22 +74,19 @@ record FileCreation(Exec exec, Path point, List<Path> shares) {
     }
 
     /** Creates and removes a file. The counters do not show every shortage, such as that of a btrfs quota group. */
-    Optional<String> attempt(Call call) throws HostException {
-        String file = point.resolve(".sfo/health.new").toString();
-        Exec.Output created =
-                exec.run(call, "dd", "if=/dev/zero", "of=" + file, "bs=4096", "count=1", "conv=excl", "status=none");
-        exec.run(call, "rm", "-fd", file); // Also removes a file that an earlier agent or a restore has left.
-        String cause = created.ok() ? "" : DiskProbe.cause(created);
-        if (created.ok() || cause.equals("File exists") || ProbeFile.isAboutPath(cause)) {
+    Optional<String> attempt() throws HostException {
+        String cause =
+                process.ask(Request.CREATE, point.resolve(".sfo/health.new")).error();
+        if (cause.isEmpty() || cause.equals("File exists") || ProbeFile.isAboutPath(cause)) {
             return Optional.empty();
         }
         if (!cause.startsWith("No space left")) {
             return Optional.of(cause);
         }
-        Space space = Space.parse(exec.need(call, "stat", "--file-system", Space.FORMAT, point.toString()));
-        return full(space)
+        Optional<Space> space = volumeSpace();
+        return space.flatMap(FileCreation::full)
                 .or(() -> Optional.of(
-                        space.type.equals("btrfs")
+                        space.filter(known -> known.type.equals(BTRFS)).isPresent()
                                 ? "it has no free space for data or metadata; to see which, run: btrfs filesystem usage "
                                         + point
                                 : "it has no free space or inodes; delete files, or enlarge the volume"));

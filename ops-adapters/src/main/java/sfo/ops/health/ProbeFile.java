@@ -5,11 +5,11 @@ import java.util.Set;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.volume.DiskProbe;
+import sfo.ops.health.ProbeProcess.Request;
 import sfo.ops.volume.fs.Mounts;
 
 /** The file {@code .sfo/health}. A restore may delete it or its directory, or put anything in its place. */
-record ProbeFile(Exec exec, Path point) {
+record ProbeFile(Exec exec, ProbeProcess process, Path point) {
     private static final Set<String> ABOUT_PATH = Set.of(
             "No such file or directory",
             "Is a directory",
@@ -30,32 +30,18 @@ record ProbeFile(Exec exec, Path point) {
 
     /** Writes and flushes one block, and returns the system's error text, or an empty string. */
     String write(Call call) throws HostException {
-        String cause = dd(call, "count=1", "conv=notrunc,fsync");
+        String cause = process.ask(Request.WRITE, path()).error();
         if (!isAboutPath(cause) || Mounts.at(point).isEmpty()) {
             return cause;
         }
         // The second write shows whether these have worked.
         exec.run(call, "mkdir", "--mode=700", point.resolve(".sfo").toString());
         exec.run(call, "rm", "-fd", path().toString());
-        return dd(call, "count=1", "conv=notrunc,fsync");
+        return process.ask(Request.WRITE, path()).error();
     }
 
     /** Opens the file for writing. That wakes no disk, but waits for a frozen file system. */
-    String open(Call call) throws HostException {
-        return dd(call, "count=0", "conv=notrunc");
-    }
-
-    private String dd(Call call, String count, String conversions) throws HostException {
-        Exec.Output output = exec.run(
-                call,
-                "dd",
-                "if=/dev/zero",
-                "of=" + path(),
-                "bs=4096",
-                count,
-                conversions,
-                "oflag=nofollow,nonblock",
-                "status=none");
-        return output.ok() ? "" : DiskProbe.cause(output);
+    String open() throws HostException {
+        return process.ask(Request.OPEN, path()).error();
     }
 }

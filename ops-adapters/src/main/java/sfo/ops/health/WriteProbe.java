@@ -25,7 +25,7 @@ final class WriteProbe {
     /** Effectively unlimited, because a held write may wait indefinitely. */
     private static final Duration LIMIT = Duration.ofDays(365);
 
-    /** Creating a file takes several processes, so only one run in this many does it. */
+    /** Only one run in this many creates a file and inspects every share. */
     private static final int CREATE_EVERY = 3;
 
     private final ProbeFile file;
@@ -42,8 +42,9 @@ final class WriteProbe {
 
     /** @param shares the directories in which clients may create files */
     WriteProbe(Exec exec, Path point, List<Path> shares) {
-        this.file = new ProbeFile(exec, point);
-        this.creation = new FileCreation(exec, point, shares);
+        ProbeProcess process = new ProbeProcess(exec, ProbeProcess.LINGER);
+        this.file = new ProbeFile(exec, process, point);
+        this.creation = new FileCreation(process, point, shares);
         this.point = point;
     }
 
@@ -108,11 +109,10 @@ final class WriteProbe {
 
     private String run(boolean urgent) {
         try {
-            Optional<Path> real = Mounts.at(point).map(Mounts.Mount::point);
-            List<Mounts.Mount> all = Mounts.all();
-            Optional<Mounts.Mount> mount = all.stream()
-                    .filter(each -> real.equals(Optional.of(each.point())))
-                    .findFirst();
+            Path real = Mounts.real(point);
+            List<Mounts.Mount> all = Mounts.within(real);
+            Optional<Mounts.Mount> mount =
+                    all.stream().filter(each -> each.point().equals(real)).findFirst();
             if (mount.isEmpty()) {
                 return "it is not mounted";
             }
@@ -152,12 +152,12 @@ final class WriteProbe {
 
     private String write(boolean awake, boolean thorough) throws HostException {
         Call call = Call.within(LIMIT);
-        String cause = awake ? file.write(call) : thorough ? file.open(call) : "";
+        String cause = awake ? file.write(call) : thorough ? file.open() : "";
         // A full volume needs no repair, and is as full on the standby.
         boolean works = cause.isEmpty() || cause.startsWith("No space left") || cause.contains("quota exceeded");
         if (thorough && (works || ProbeFile.isAboutPath(cause))) {
-            Optional<String> visible = creation.inspect(call);
-            obstacle = visible.isEmpty() && (awake || obstacle.isPresent()) ? creation.attempt(call) : visible;
+            Optional<String> visible = creation.inspect();
+            obstacle = visible.isEmpty() && (awake || obstacle.isPresent()) ? creation.attempt() : visible;
         }
         if (awake) {
             idle.onProbed(counter(), System.nanoTime());

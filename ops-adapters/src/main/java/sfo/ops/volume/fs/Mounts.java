@@ -38,9 +38,24 @@ public final class Mounts {
     private Mounts() {}
 
     public static List<Mount> all() throws HostException {
+        return listed("");
+    }
+
+    /** The mounts at and below a {@link #real} path, in the order of the mount table. */
+    public static List<Mount> within(Path real) throws HostException {
+        return listed(real.toString()).stream()
+                .filter(mount -> mount.point().startsWith(real))
+                .toList();
+    }
+
+    /** Parses only the lines that contain the text, because each device takes further system calls. */
+    private static List<Mount> listed(String text) throws HostException {
         List<Mount> mounts = new ArrayList<>();
         try {
             for (String line : ProcFs.mountInfo(Path.of("/proc/self")).lines().toList()) {
+                if (!plain(line).contains(text)) {
+                    continue;
+                }
                 String[] halves = line.split(" - ", 2);
                 String[] left = halves[0].split(" ", -1);
                 String[] right = halves[1].split(" ", -1);
@@ -66,11 +81,11 @@ public final class Mounts {
 
     private static List<Mount> stack(Path point) throws HostException {
         Path real = real(point);
-        return all().stream().filter(m -> m.point().equals(real)).toList();
+        return within(real).stream().filter(m -> m.point().equals(real)).toList();
     }
 
     /** Resolves symbolic links in the parent directory, to match the paths in the mount table. */
-    static Path real(Path point) {
+    public static Path real(Path point) {
         Path above = point.getParent();
         try {
             return above == null ? point : above.toRealPath().resolve(above.relativize(point));

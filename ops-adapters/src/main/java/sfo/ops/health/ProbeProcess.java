@@ -1,0 +1,128 @@
+package sfo.ops.health;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.Streaming;
+
+/**
+ * The child process that touches one volume for its probes; see {@code volume-probe.c}. Starting a command would cost far
+ * more than the probe itself. The process starts with the first request, and ends when the requests have stopped.
+ */
+final class ProbeProcess {
+    /** Longer than the interval between two requests for an idle volume. */
+    static final Duration LINGER = Duration.ofSeconds(15);
+
+    private static final Path ROOT = Path.of("/");
+
+    enum Request {
+        WRITE('w'),
+        OPEN('o'),
+        CREATE('c'),
+        ACCESS('a'),
+        SPACE('s');
+
+        private final char letter;
+
+        Request(char letter) {
+            this.letter = letter;
+        }
+    }
+
+    /** @param error the system's error text; empty after a success */
+    record Reply(String result, String error) {
+        boolean ok() {
+            return error.isEmpty();
+        }
+    }
+
+    private record Child(Streaming process, BufferedReader replies) {
+        /** Empty if the process has ended. */
+        Optional<Reply> ask(Request request, Path path) {
+            try {
+                process.input().write((request.letter + path.toString() + '\0').getBytes(StandardCharsets.UTF_8));
+                process.input().flush();
+                return Optional.ofNullable(replies.readLine())
+                        .map(line -> line.startsWith("+")
+                                ? new Reply(line.substring(1), "")
+                                : new Reply("", line.substring(1)));
+            } catch (IOException ended) {
+                return Optional.empty();
+            }
+        }
+    }
+
+    private final Exec exec;
+    private final Duration linger;
+    private final ReentrantLock lock = new ReentrantLock();
+    private @Nullable Child child;
+    private boolean used;
+
+    ProbeProcess(Exec exec, Duration linger) {
+        this.exec = exec;
+        this.linger = linger;
+    }
+
+    /** Has no time limit, because a held write may wait indefinitely. */
+    Reply ask(Request request, Path path) throws HostException {
+        lock.lock();
+        try {
+            used = true;
+            // A process that was killed between two probes says nothing about the volume.
+            if (child == null || child.ask(Request.ACCESS, ROOT).isEmpty()) {
+                child = start();
+            }
+            // The request itself is never repeated, because the process may have been killed to free the volume.
+            return child.ask(request, path).orElse(new Reply("", "the probe was killed"));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private Child start() throws HostException {
+        Streaming process = exec.stream(List.of(Bundled.VOLUME_PROBE.path()));
+        Child started =
+                new Child(process, new BufferedReader(new InputStreamReader(process.output(), StandardCharsets.UTF_8)));
+        endWhenUnused(started);
+        return started;
+    }
+
+    private void endWhenUnused(Child watched) {
+        CompletableFuture.delayedExecutor(linger.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
+                .execute(() -> {
+                    if (retire(watched)) {
+                        watched.process.endInput();
+                    } else {
+                        endWhenUnused(watched);
+                    }
+                });
+    }
+
+    /** Returns whether the process will get no further request. Never waits for one that hangs. */
+    private boolean retire(Child watched) {
+        if (!lock.tryLock()) {
+            return false;
+        }
+        try {
+            if (watched.equals(child)) {
+                child = used ? child : null;
+                used = false;
+            }
+            return !watched.equals(child);
+        } finally {
+            lock.unlock();
+        }
+    }
+}
