@@ -118,6 +118,13 @@ public final class Bench implements Callable<Integer> {
                             + " SIZE with GIB gibibytes of data, such as 3G=2,2T=0; needs fio")
     private Map<String, Integer> scale = new LinkedHashMap<>();
 
+    @Option(
+            names = "--groups",
+            paramLabel = "N",
+            description =
+                    "instead, and always in namespaces: the processor time of N idle groups, and their automatic failovers")
+    private Optional<Integer> groups = Optional.empty();
+
     @Option(names = "--journal", description = "instead, once, in namespaces: the start of an agent after 10,000 edits")
     private boolean journal;
 
@@ -207,6 +214,10 @@ public final class Bench implements Callable<Integer> {
         if (runs() < 1) {
             return Optional.of("--runs " + runs() + ": expected 1 or more");
         }
+        if (groups.filter(count -> count < 1 || count > GroupsBenchmark.MAX_GROUPS)
+                .isPresent()) {
+            return Optional.of("--groups " + groups.orElseThrow() + ": expected 1 to " + GroupsBenchmark.MAX_GROUPS);
+        }
         if (slowDisks && !supportsSlowDisks()) {
             return Optional.of("--slow-disks: expected together with " + SLOW_DISK_MODES);
         }
@@ -241,6 +252,7 @@ public final class Bench implements Callable<Integer> {
                         against != null,
                         faults,
                         load > 0,
+                        groups.isPresent(),
                         monitoring,
                         moves,
                         tickle)
@@ -289,6 +301,8 @@ public final class Bench implements Callable<Integer> {
             new AutomaticBenchmark(bench).faults();
         } else if (load > 0) {
             new AutomaticBenchmark(bench).underLoad(Duration.ofMinutes(load));
+        } else if (groups.isPresent()) {
+            GroupsBenchmark.measure(bench, groups.get());
         } else if (monitoring) {
             AgentBenchmark.monitoring(bench);
         } else if (moves) {
