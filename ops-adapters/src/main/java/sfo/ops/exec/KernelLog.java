@@ -30,7 +30,8 @@ public final class KernelLog {
 
         static native long lseek(int fd, long offset, int whence) throws LastErrorException;
 
-        static native NativeLong read(int fd, byte[] buffer, NativeLong bytes) throws LastErrorException;
+        /** Nearly every call fails with EAGAIN, and an exception would cost more than the call. */
+        static native NativeLong read(int fd, byte[] buffer, NativeLong bytes);
     }
 
     private final int fd;
@@ -49,20 +50,15 @@ public final class KernelLog {
     public synchronized List<String> read() throws IOException {
         List<String> messages = new ArrayList<>();
         while (messages.size() < MOST_RECORDS) {
-            try {
-                int length = C.read(fd, buffer, new NativeLong(buffer.length)).intValue();
-                if (length == 0) {
-                    break;
-                }
+            int length = C.read(fd, buffer, new NativeLong(buffer.length)).intValue();
+            int errno = length < 0 ? com.sun.jna.Native.getLastError() : 0;
+            if (length > 0) {
                 String record = new String(buffer, 0, length, StandardCharsets.UTF_8);
                 messages.add(record.substring(record.indexOf(';') + 1));
-            } catch (LastErrorException e) {
-                if (e.getErrorCode() == EAGAIN) {
-                    break;
-                }
-                if (e.getErrorCode() != EPIPE) {
-                    throw new IOException("cannot read /dev/kmsg: " + e.getMessage(), e);
-                }
+            } else if (length == 0 || errno == EAGAIN) {
+                break;
+            } else if (errno != EPIPE) {
+                throw new IOException("cannot read /dev/kmsg: errno " + errno);
             }
         }
         return messages;

@@ -110,7 +110,7 @@ final class OfflineResources {
 
     private static Set<String> read(Path file) throws HostException {
         try {
-            return Set.copyOf(Files.readAllLines(file));
+            return Files.exists(file) ? Set.copyOf(Files.readAllLines(file)) : Set.of();
         } catch (NoSuchFileException none) {
             return Set.of();
         } catch (IOException e) {

@@ -92,6 +92,7 @@ public final class LinkProbes {
     private static long received(String device) throws HostException {
         try {
             return Files.readAllLines(Path.of("/proc/self/net/dev"), StandardCharsets.ISO_8859_1).stream()
+                    .filter(line -> line.contains(device))
                     .map(line -> line.strip().split("[: ]+", -1))
                     .filter(fields -> fields[0].equals(device))
                     .mapToLong(fields -> Long.parseLong(fields[2]))

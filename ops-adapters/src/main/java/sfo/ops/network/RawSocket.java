@@ -42,12 +42,18 @@ public final class RawSocket implements AutoCloseable {
         {0x06, 0, 0, 0},
     };
 
+    private static final int MESSAGE_BYTES = 65536;
+
+    /** Longer packets are truncated. Only their headers matter, and every receive copies the whole buffer. */
+    private static final int PACKET_BYTES = 2048;
+
     private final int fd;
     private final String what;
-    private final byte[] buffer = new byte[65536];
+    private final byte[] buffer;
     private boolean closed;
 
-    private RawSocket(int fd, String what) {
+    private RawSocket(int fd, String what, int bufferBytes) {
+        this.buffer = new byte[bufferBytes];
         this.fd = fd;
         this.what = what;
     }
@@ -155,7 +161,7 @@ public final class RawSocket implements AutoCloseable {
         try {
             fd = Libc.socket(family, Libc.SOCK_RAW | Libc.SOCK_CLOEXEC, protocol);
             setup.on(fd);
-            RawSocket socket = new RawSocket(fd, what);
+            RawSocket socket = new RawSocket(fd, what, family == Libc.AF_NETLINK ? MESSAGE_BYTES : PACKET_BYTES);
             fd = -1;
             return socket;
         } catch (LastErrorException e) {

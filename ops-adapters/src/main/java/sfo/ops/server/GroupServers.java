@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -35,7 +36,7 @@ import sfo.protocol.model.Names;
  * Runs a group's servers in the group's network namespace. Each server has its own mount namespace with a private
  * {@code /run}, and is never a child of the agent.
  *
- * <p>This class keeps no state. It identifies a server's processes by a marker in their mount namespace, so a
+ * <p>This class stores nothing. It identifies a server's processes by a marker in their mount namespace, so a
  * restarted agent finds them again and is not misled by a stale or reused process id.
  */
 public final class GroupServers {
@@ -68,6 +69,12 @@ public final class GroupServers {
             return folder.resolve(name);
         }
     }
+
+    /** A process in a mount namespace. The handle includes the start time, so a reused ID does not match. */
+    private record Resident(ProcessHandle process, Path view) {}
+
+    private static final Map<Resident, String> MARKS = new ConcurrentHashMap<>();
+    private static final int MOST_MARKS = 4096;
 
     private final Exec exec;
     private final Path runDir;
@@ -331,12 +338,30 @@ public final class GroupServers {
             Path view = Files.readSymbolicLink(task.resolve("ns/mnt"));
             // Cache only negative results. Namespace IDs are reused, so check the marker of any process that may be
             // killed.
-            boolean marked = views.getOrDefault(view, true) && mounts(task).contains(" - tmpfs " + server.mark() + " ");
+            boolean marked = views.getOrDefault(view, true) && hasMark(server, task, view);
             views.putIfAbsent(view, marked);
             return marked;
         } catch (IOException ended) {
             return false;
         }
+    }
+
+    /** Remembers the marks, because each scan would otherwise read the mounts of every other group's servers. */
+    private static boolean hasMark(Server server, Path task, Path view) throws IOException {
+        Optional<Resident> resident = ProcessHandle.of(
+                        Long.parseLong(task.getFileName().toString()))
+                .map(process -> new Resident(process, view));
+        if (resident.map(MARKS::get).filter(mark -> !mark.equals(server.mark())).isPresent()) {
+            return false;
+        }
+        boolean marked = mounts(task).contains(" - tmpfs " + server.mark() + " ");
+        if (marked && resident.isPresent()) {
+            if (MARKS.size() >= MOST_MARKS) {
+                MARKS.clear();
+            }
+            MARKS.put(resident.get(), server.mark());
+        }
+        return marked;
     }
 
     /** Whether the server listens on a TCP port in the group's network namespace. */

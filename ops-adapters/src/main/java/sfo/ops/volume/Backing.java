@@ -177,9 +177,19 @@ public record Backing(Path path, Volume volume) {
     }
 
     public boolean hasWritableLoop() throws HostException {
+        return Files.isRegularFile(path)
+                && LoopDevices.over(realPath()).stream().anyMatch(LoopDevices::isWritable);
+    }
+
+    /** A cheaper {@link #hasWritableLoop} for periodic probes, which may leave a new device to the next probe. */
+    public boolean hadWritableLoop() throws HostException {
+        return Files.isRegularFile(path)
+                && LoopDevices.recentlyOver(realPath()).stream().anyMatch(LoopDevices::isWritable);
+    }
+
+    private Path realPath() throws HostException {
         try {
-            return Files.isRegularFile(path)
-                    && LoopDevices.over(path.toRealPath()).stream().anyMatch(LoopDevices::isWritable);
+            return path.toRealPath();
         } catch (IOException e) {
             throw new HostException("cannot resolve " + path + ": " + e.getMessage(), e);
         }

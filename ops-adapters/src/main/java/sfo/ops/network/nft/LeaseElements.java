@@ -103,7 +103,7 @@ public final class LeaseElements {
         socket.patience(Duration.ofSeconds(1));
         socket.send(batch.toByteArray());
         for (int left = acknowledgements; left > 0; left--) {
-            ByteBuffer answer = socket.receive().order(ByteOrder.nativeOrder());
+            ByteBuffer answer = socket.receiveStart(HEADERS).order(ByteOrder.nativeOrder());
             int errno = answer.getShort(Integer.BYTES) == ERROR ? -answer.getInt(16) : -1;
             if (errno == ENOENT) {
                 return false;

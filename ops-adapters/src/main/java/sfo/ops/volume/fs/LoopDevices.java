@@ -4,10 +4,14 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
+import java.util.Map;
+import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -16,6 +20,12 @@ import sfo.ops.exec.Exec;
 public final class LoopDevices {
     private static final Logger LOG = LoggerFactory.getLogger(LoopDevices.class);
     private static final int FUSE_WRITE_KIBIBYTES = 1024;
+
+    /** Long enough for one round of probes, and much shorter than the pause before the next. */
+    private static final Duration ROUND = Duration.ofMillis(250);
+
+    private static Map<Path, String> lastScan = Map.of();
+    private static long scanAgainAt = System.nanoTime();
 
     private LoopDevices() {}
 
@@ -35,12 +45,31 @@ public final class LoopDevices {
 
     /** @param file a path without symbolic links */
     public static List<Path> over(Path file) throws HostException {
-        List<Path> found = new ArrayList<>();
+        return over(file, scan());
+    }
+
+    private static List<Path> over(Path file, Map<Path, String> scan) {
+        return scan.entrySet().stream()
+                .filter(loop -> loop.getValue().equals(file.toString()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** For periodic probes only: all volumes share one scan, which may be a moment old. */
+    public static synchronized List<Path> recentlyOver(Path file) throws HostException {
+        if (System.nanoTime() - scanAgainAt >= 0) {
+            lastScan = scan();
+            scanAgainAt = System.nanoTime() + ROUND.toNanos();
+        }
+        return over(file, lastScan);
+    }
+
+    /** The file below each attached device. */
+    private static Map<Path, String> scan() throws HostException {
+        Map<Path, String> found = new LinkedHashMap<>();
         try (DirectoryStream<Path> loops = Files.newDirectoryStream(Path.of("/sys/block"), "loop*")) {
             for (Path loop : loops) {
-                if (reads(loop, file)) {
-                    found.add(Path.of("/dev/" + loop.getFileName()));
-                }
+                backingFile(loop).ifPresent(file -> found.put(Path.of("/dev/" + loop.getFileName()), file));
             }
         } catch (IOException e) {
             throw new HostException("cannot list the loop devices in /sys/block: " + e.getMessage(), e);
@@ -58,11 +87,12 @@ public final class LoopDevices {
         }
     }
 
-    private static boolean reads(Path loop, Path file) {
+    private static Optional<String> backingFile(Path loop) {
+        Path name = loop.resolve("loop/backing_file");
         try {
-            return Files.readString(loop.resolve("loop/backing_file")).strip().equals(file.toString());
+            return name.toFile().exists() ? Optional.of(Files.readString(name).strip()) : Optional.empty();
         } catch (IOException detached) {
-            return false;
+            return Optional.empty();
         }
     }
 

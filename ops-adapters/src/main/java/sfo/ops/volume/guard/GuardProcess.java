@@ -15,16 +15,31 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.PidFile;
 
 /**
  * One process of {@code backing-guard.c}. It outlives the agent, which finds it again through its pid file.
- *
- * @param mode the program's first argument
- * @param folder for the pid file and the log
  */
-record GuardProcess(Exec exec, String mode, Path folder) {
+final class GuardProcess {
     private static final Duration POLL = Duration.ofMillis(1);
     private static final Duration START = Duration.ofSeconds(5);
+
+    private final Exec exec;
+    private final String mode;
+    private final Path folder;
+    private final PidFile identity;
+
+    /**
+     * @param mode the program's first argument
+     * @param folder for the pid file and the log
+     */
+    GuardProcess(Exec exec, String mode, Path folder) {
+        this.exec = exec;
+        this.mode = mode;
+        this.folder = folder;
+        this.identity = new PidFile(
+                pidFile(), pid -> read(Path.of("/proc/" + pid + "/cmdline")).contains("\0" + pidFile() + "\0"));
+    }
 
     private Path pidFile() {
         return folder.toAbsolutePath().resolve(mode + ".pid");
@@ -35,10 +50,7 @@ record GuardProcess(Exec exec, String mode, Path folder) {
     }
 
     Optional<Long> pid() {
-        return Optional.of(read(pidFile()).strip())
-                .filter(pid -> pid.matches("\\d{1,10}"))
-                .filter(pid -> read(Path.of("/proc", pid, "cmdline")).contains("\0" + pidFile() + "\0"))
-                .map(Long::valueOf);
+        return identity.pid().stream().boxed().findFirst();
     }
 
     /** The process's warnings and errors. */
@@ -75,6 +87,7 @@ record GuardProcess(Exec exec, String mode, Path folder) {
         pid().flatMap(ProcessHandle::of).ifPresent(ProcessHandle::destroyForcibly);
         try {
             Files.deleteIfExists(pidFile());
+            identity.forget();
             Files.deleteIfExists(logFile());
         } catch (IOException e) {
             throw new HostException("cannot clear " + folder + ": " + e.getMessage(), e);

@@ -118,6 +118,11 @@ public final class KernelSocket implements AutoCloseable {
         return received(1 << 16, 0);
     }
 
+    /** Reads one datagram, and discards all but its first bytes. */
+    public ByteBuffer receiveStart(int bytes) throws IOException {
+        return received(bytes, 0);
+    }
+
     private ByteBuffer received(int most, int flags) throws IOException {
         byte[] buffer = new byte[most];
         try {

@@ -72,7 +72,7 @@ final class BackingProtection {
     boolean needsRefresh(Backing backing) throws HostException {
         return side.coreDaemon.running()
                 && (!changes.isWatching()
-                        || (backing.isDevice() ? !device.holds(backing.path()) : backing.hasWritableLoop()));
+                        || (backing.isDevice() ? !device.holds(backing.path()) : backing.hadWritableLoop()));
     }
 
     /** Logs a change that bypassed the mirror. Returns true only the first time that it sees the change. */

@@ -99,7 +99,9 @@ public final class ErrorHold {
 
     /** Allows errors to be held again. Until this call, a failed disk does not make clients wait a second time. */
     public synchronized void onDiskWorks() throws HostException {
-        rename(passed, armed);
+        if (Files.exists(passed)) {
+            rename(passed, armed);
+        }
     }
 
     /**

@@ -25,6 +25,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
+import sfo.ops.exec.PidFile;
 import sfo.ops.exec.ProcFs;
 
 /**
@@ -59,6 +60,7 @@ public final class StorageDaemon {
     private final Path folder;
     private final String name;
     private final Consumer<JsonNode> events;
+    private final PidFile identity;
     private final ReentrantLock connecting = new ReentrantLock();
     private volatile @Nullable Qmp connection;
 
@@ -71,6 +73,7 @@ public final class StorageDaemon {
         this.folder = folder;
         this.name = name;
         this.events = events;
+        this.identity = new PidFile(pidFile(), this::isOurs);
     }
 
     public boolean running() {
@@ -79,15 +82,7 @@ public final class StorageDaemon {
 
     /** The process ID, if the daemon is running. */
     public OptionalLong pid() {
-        try {
-            long pid = Long.parseLong(Files.readString(pidFile()).strip());
-            if (isOurs(pid)) {
-                return OptionalLong.of(pid);
-            }
-        } catch (IOException | NumberFormatException none) {
-            // A missing or truncated pid file means that the daemon is stopped or just starting.
-        }
-        return OptionalLong.empty();
+        return identity.pid();
     }
 
     /** Starts the daemon unless it is running, and waits until its monitor answers. */
