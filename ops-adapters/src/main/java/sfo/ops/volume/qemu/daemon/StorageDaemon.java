@@ -257,6 +257,7 @@ public final class StorageDaemon {
         }
         try {
             Files.deleteIfExists(pidFile());
+            identity.forget();
             Files.deleteIfExists(monitor());
         } catch (IOException e) {
             throw new HostException("cannot clear " + folder + ": " + e.getMessage(), e);
