@@ -75,16 +75,21 @@ public final class Connections {
     /** The cached connections, and the counters at the time they were read. */
     private record Seen(Counters counters, long nanos, List<String> connections) {}
 
-    /** The numbers of accepted, of opened and of currently established TCP connections. */
-    record Counters(long accepted, long opened, long established) {
+    /**
+     * The numbers of accepted, of opened and of currently established TCP connections.
+     *
+     * @param external the received TCP segments, less the packets on loopback
+     */
+    record Counters(long accepted, long opened, long established, long external) {
         /**
-         * Whether the clients' connections are those of an earlier time. A probe over loopback counts as both accepted and
-         * opened. So, rarely, do a reconnecting client and a server's own connection, which is why the age is limited.
+         * Whether the clients' connections are those of an earlier time. A probe counts as both accepted and opened, and
+         * stays on loopback. The age is limited in case other traffic adds up to the same numbers.
          */
         boolean showSameClients(Counters earlier, Duration age) {
-            return equals(earlier)
+            return (accepted == earlier.accepted && established == earlier.established)
                     || (established == earlier.established
                             && accepted - opened == earlier.accepted - earlier.opened
+                            && external == earlier.external
                             && age.compareTo(MAX_AGE) < 0);
         }
     }
@@ -102,7 +107,7 @@ public final class Connections {
         Seen now = host.call(
                 () -> {
                     long nanos = System.nanoTime();
-                    Counters counters = counters(Files.readAllLines(Path.of("/proc/thread-self/net/snmp")));
+                    Counters counters = counters();
                     return before != null
                                     && counters.showSameClients(before.counters, Duration.ofNanos(nanos - before.nanos))
                             ? before
@@ -113,8 +118,12 @@ public final class Connections {
         return now.connections;
     }
 
-    /** Parses {@code net/snmp}. */
-    static Counters counters(List<String> snmp) {
+    /** The counters of this thread's namespace. */
+    static Counters counters() throws IOException, HostException {
+        return counters(Files.readAllLines(Path.of("/proc/thread-self/net/snmp")), LinkProbes.received("lo"));
+    }
+
+    static Counters counters(List<String> snmp, long loopbackPackets) {
         List<List<String>> tcp = snmp.stream()
                 .filter(line -> line.startsWith("Tcp:"))
                 .map(line -> List.of(line.split(" ", -1)))
@@ -122,7 +131,10 @@ public final class Connections {
         ToLongFunction<String> value =
                 name -> Long.parseLong(tcp.get(1).get(tcp.get(0).indexOf(name)));
         return new Counters(
-                value.applyAsLong("PassiveOpens"), value.applyAsLong("ActiveOpens"), value.applyAsLong("CurrEstab"));
+                value.applyAsLong("PassiveOpens"),
+                value.applyAsLong("ActiveOpens"),
+                value.applyAsLong("CurrEstab"),
+                value.applyAsLong("InSegs") - loopbackPackets);
     }
 
     private static List<String> tables() throws IOException {

@@ -89,9 +89,9 @@ public final class LinkProbes {
     }
 
     /** The NIC's receive counter; negative if the NIC is not listed. */
-    private static long received(String device) throws HostException {
+    static long received(String device) throws HostException {
         try {
-            return Files.readAllLines(Path.of("/proc/self/net/dev"), StandardCharsets.ISO_8859_1).stream()
+            return Files.readAllLines(Path.of("/proc/thread-self/net/dev"), StandardCharsets.ISO_8859_1).stream()
                     .filter(line -> line.contains(device))
                     .map(line -> line.strip().split("[: ]+", -1))
                     .filter(fields -> fields[0].equals(device))

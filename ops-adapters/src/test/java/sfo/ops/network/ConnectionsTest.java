@@ -37,29 +37,34 @@ class ConnectionsTest {
 
     @Test
     void readsTheAcceptedAndEstablishedCounters() {
-        assertThat(Connections.counters(List.of(
-                        "Ip: Forwarding",
-                        "Ip: 2",
-                        "Tcp: MaxConn ActiveOpens PassiveOpens CurrEstab",
-                        "Tcp: -1 7 14975 8")))
-                .isEqualTo(new Counters(14975, 7, 8));
+        assertThat(Connections.counters(
+                        List.of(
+                                "Ip: Forwarding",
+                                "Ip: 2",
+                                "Tcp: MaxConn ActiveOpens PassiveOpens CurrEstab InSegs",
+                                "Tcp: -1 7 14975 8 90"),
+                        50))
+                .isEqualTo(new Counters(14975, 7, 8, 40));
     }
 
     @Test
     void onlyClientsMakeTheListOutdated() {
-        Counters before = new Counters(10, 7, 3);
+        Counters before = new Counters(10, 7, 3, 0);
         Duration second = Duration.ofSeconds(1);
 
-        assertThat(new Counters(12, 9, 3).showSameClients(before, second))
+        assertThat(new Counters(12, 9, 3, 0).showSameClients(before, second))
                 .as("two probes")
                 .isTrue();
-        assertThat(new Counters(13, 9, 3).showSameClients(before, second))
+        assertThat(new Counters(13, 9, 3, 6).showSameClients(before, second))
                 .as("two probes and a reconnection")
                 .isFalse();
-        assertThat(new Counters(10, 7, 2).showSameClients(before, second))
+        assertThat(new Counters(11, 8, 3, 9).showSameClients(before, second))
+                .as("a reconnection, and a request to a domain controller")
+                .isFalse();
+        assertThat(new Counters(10, 7, 2, 2).showSameClients(before, second))
                 .as("a disconnection")
                 .isFalse();
-        assertThat(new Counters(12, 9, 3).showSameClients(before, Duration.ofMinutes(1)))
+        assertThat(new Counters(12, 9, 3, 0).showSameClients(before, Duration.ofMinutes(1)))
                 .as("an old list")
                 .isFalse();
     }

@@ -3,8 +3,12 @@ package sfo.ops.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -18,6 +22,25 @@ import sfo.testing.HostTest;
 class NamespaceTest extends Sandbox {
     private static Path current() {
         return ProcFs.target(Path.of("/proc/thread-self/ns/net"));
+    }
+
+    @Test
+    void aProbeOnLoopbackDoesNotCountAsAClient() throws Exception {
+        Namespace other = addNamespace(id);
+        ip(other, "link set lo up");
+        Connections.Counters before = other.call(Connections::counters, call());
+        other.call(
+                () -> {
+                    try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                            var client = new Socket(server.getInetAddress(), server.getLocalPort());
+                            var accepted = server.accept()) {
+                        client.getOutputStream().write(1);
+                        return accepted.getInputStream().read();
+                    }
+                },
+                call());
+
+        until(() -> other.call(Connections::counters, call()).showSameClients(before, Duration.ZERO));
     }
 
     @Test
