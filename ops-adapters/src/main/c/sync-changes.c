@@ -272,12 +272,13 @@ ssize_t pwrite(int fd, const void *data, size_t size, off_t offset) {
     /* A main thread may be that of a new child, which has inherited a held lock. */
     if (gettid() != getpid() && !is_exempt(fd)) return write_and_share_flush(fd, data, size, offset);
     ssize_t written = REAL(pwrite)(fd, data, size, offset);
-    return written < 0 || flush_now(fd) != 0 || write_behind(fd, written) != 0 ? -1 : written;
+    return written < 0 || flush_now(fd) != 0 ? -1 : write_behind(fd, written);
 }
 ALSO(pwrite, pwrite64)
 
-REPLACE(ssize_t, pwritev, (int fd, const struct iovec *parts, int count, off_t offset), (fd, parts, count, offset),
-        write_behind(fd, result))
+ssize_t pwritev(int fd, const struct iovec *parts, int count, off_t offset) {
+    return write_behind(fd, REAL(pwritev)(fd, parts, count, offset));
+}
 ALSO(pwritev, pwritev64)
 REPLACE(int, ftruncate, (int fd, off_t size), (fd, size), flush_now(fd))
 ALSO(ftruncate, ftruncate64)

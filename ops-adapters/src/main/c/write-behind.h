@@ -9,26 +9,42 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fiemap.h>
+#include <linux/fs.h>
 #include <stdbool.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/utsname.h>
 
-enum { WRITE_BEHIND_BYTES = 16 << 20, WRITE_BEHIND_COUNTERS = 1024 };
+enum { WRITE_BEHIND_START_BYTES = 8 << 20, WRITE_BEHIND_WAIT_BYTES = 32 << 20, WRITE_BEHIND_COUNTERS = 1024 };
 
 static bool kernel_limits_volumes(void) {
     struct utsname host;
     return uname(&host) == 0 && strverscmp(host.release, "6.2") >= 0;
 }
 
+static bool crosses(size_t before, size_t written, size_t step) {
+    return before % step + written >= step;
+}
+
 /*
- * After each WRITE_BEHIND_BYTES, waits for the previous batch and starts the next, which costs no flush. Returns -1
- * after a writeback error. The write must then fail, because a later fsync would no longer report that error.
+ * Starts writeback often, and sometimes waits for it. Neither costs a flush. A writeback error is left for the client's
+ * next flush to report: FIEMAP_FLAG_SYNC waits without consuming that error, which sync_file_range cannot do.
+ * Returns the result of the write.
  */
-static int write_behind(int fd, size_t written) {
+static ssize_t write_behind(int fd, ssize_t written) {
     static size_t totals[WRITE_BEHIND_COUNTERS];
+    if (written <= 0) return written;
     size_t before = __atomic_fetch_add(&totals[fd % WRITE_BEHIND_COUNTERS], written, __ATOMIC_RELAXED);
-    if (before % WRITE_BEHIND_BYTES + written < WRITE_BEHIND_BYTES || kernel_limits_volumes()) return 0;
-    return sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE) == 0 || errno == ESPIPE ? 0 : -1;
+    if (!crosses(before, written, WRITE_BEHIND_START_BYTES) || kernel_limits_volumes()) return written;
+    int saved = errno;
+    if (crosses(before, written, WRITE_BEHIND_WAIT_BYTES)) {
+        REAL(ioctl)(fd, FS_IOC_FIEMAP, &(struct fiemap){.fm_length = 1, .fm_flags = FIEMAP_FLAG_SYNC});
+    } else {
+        sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+    }
+    errno = saved;
+    return written;
 }
 
 #endif

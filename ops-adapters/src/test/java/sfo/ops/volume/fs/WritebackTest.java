@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static sfo.ops.Samples.GROUP;
 import static sfo.ops.Samples.claim;
 
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +22,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.testing.HostTest;
 import sfo.testing.KernelSupport;
+import sfo.testing.SimulatedDisk;
 
 /** The running kernel enforces a mounted volume's {@link DirtyLimit}. */
 @HostTest
@@ -54,17 +58,37 @@ class WritebackTest extends Sandbox {
     @ValueSource(strings = {"pwrite", "pwrite -V 2"})
     void theServersLibraryLimitsEachFileOnOlderKernels(String write) throws Exception {
         require("xfs_io", "setarch");
-        Path root = mountNew("volume", "xfs", 512);
+        mountNew("volume", "xfs", 512);
         Path sysfs = Path.of("/sys/dev/block", sh("mountpoint -d volume"));
-        Files.writeString(dir.resolve("rules"), "-" + root + "/\n");
+        long before = bytesWritten(sysfs);
+        run(onOlderKernel(), "-c", write + " -b 1m 0 32m", "volume/large");
+        assertThat(bytesWritten(sysfs) - before).isGreaterThanOrEqualTo(32 << 20);
+    }
+
+    @Test
+    void theNextFlushStillReportsAWritebackError() throws Exception {
+        require("xfs_io", "setarch");
+        SimulatedDisk disk = simulatedDisk(64 << 20);
+        String device = disk.attachDevice(argv -> argv);
+        mkfs("ext4 -b 4096 -E nodiscard", device);
+        sh("mount --mkdir $0 volume; xfs_io -fc 'pwrite 0 4k' -c fsync volume/large", device);
+        atEnd(() -> sh("umount volume"));
+        long sector = Long.parseLong(sh("xfs_io -c fiemap volume/large | awk 'NR == 2 { print int($3) }'"));
+        disk.failWrites(512 * sector, 4096);
+        assertThat(attempt(onOlderKernel(), "-c", "pwrite -b 1m 0 33m", "-c", "fsync", "volume/large")
+                        .err())
+                .startsWith("fsync:");
+    }
+
+    /** xfs_io with the servers' library and client durability, told that the kernel is old. */
+    private List<String> onOlderKernel() throws IOException {
+        Files.writeString(dir.resolve("rules"), "-" + dir + "/\n");
         try (InputStream library = Preload.class.getResourceAsStream("sync-changes.so")) {
             Files.copy(library, dir.resolve("library.so"));
         }
-        long before = bytesWritten(sysfs);
-        sh(
-                "setarch --uname-2.6 env LD_PRELOAD=./library.so SFO_FLUSH_RULES=rules xfs_io -fc \"$0 -b 1m 0 40m\" volume/large",
-                write);
-        assertThat(bytesWritten(sysfs) - before).isGreaterThanOrEqualTo(16 << 20);
+        return List.of(
+                ("setarch --uname-2.6 env -C " + dir + " LD_PRELOAD=./library.so SFO_FLUSH_RULES=rules xfs_io -f")
+                        .split(" "));
     }
 
     private long bytesWritten(Path sysfs) {
