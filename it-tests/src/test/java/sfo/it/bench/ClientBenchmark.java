@@ -41,7 +41,7 @@ final class ClientBenchmark {
         this.bench = bench;
         this.engine = engine;
         boolean small = bench.slowDisks || engine == Engine.DRBD;
-        mebibytes = small ? 8 : 96;
+        mebibytes = small ? 16 : 96;
         listedFiles = small ? 500 : 5000;
         selected = Stream.of("smb", "nfs", "iscsi")
                 .flatMap(protocol -> ClientWorkload.series(protocol, mebibytes, small ? 16 : 120, listedFiles).stream())
@@ -117,6 +117,7 @@ final class ClientBenchmark {
             millis += Double.parseDouble(cluster.home().output("bash", "-ec", TIMED_SYNC, stack.root())) / 1e3;
         }
         List<Long> after = stack.flushes();
+        System.err.printf(Locale.ROOT, "  %s %.1f ms%n", timeFigure(workload, stack), millis);
         bench.add(timeFigure(workload, stack), "ms", millis, 0);
         for (int side = 0; side < after.size(); side++) {
             bench.add(
