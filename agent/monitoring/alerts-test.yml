@@ -264,6 +264,22 @@ tests:
               summary: "Auto-service hourly of group g1 failed"
               description: "On a, run: sfo auto show g1 hourly"
 
+  - name: a copy is overdue until a run succeeds
+    interval: 1m
+    input_series:
+      - series: 'sfo_service_overdue{job="sfo", instance="a", appliance="a", group="g1", service="offsite"}'
+        values: 0 1x5 0
+    alert_rule_test:
+      - {alertname: SfoServiceOverdue, eval_time: 2m, exp_alerts: []}
+      - alertname: SfoServiceOverdue
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sfo, instance: a, appliance: a, group: g1, service: offsite}
+            exp_annotations:
+              summary: "Snapshot or copy offsite of group g1 is overdue"
+              description: "On a, run: sfo status g1"
+      - {alertname: SfoServiceOverdue, eval_time: 7m, exp_alerts: []}
+
   - name: a failed operation is reported for an hour
     interval: 1m
     input_series:

@@ -134,6 +134,15 @@ groups:
           summary: "Auto-service {{ $labels.service }} of group {{ $labels.group }} failed"
           description: "On {{ $labels.appliance }}, run: sfo auto show {{ $labels.group }} {{ $labels.service }}"
 
+      - alert: SfoServiceOverdue
+        expr: sfo_service_overdue == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Snapshot or copy {{ $labels.service }} of group {{ $labels.group }} is overdue"
+          description: "On {{ $labels.appliance }}, run: sfo status {{ $labels.group }}"
+
       - alert: SfoDrillFailed
         expr: sfo_drill_success == 0
         labels:

@@ -23,6 +23,7 @@ import sfo.agent.rules.definition.AutoRules;
 import sfo.agent.rules.definition.Timetable;
 import sfo.agent.rules.definition.Timetable.Entry;
 import sfo.agent.rules.definition.Timetable.Key;
+import sfo.agent.rules.service.OverdueRules;
 import sfo.config.load.Settings;
 import sfo.ops.api.ServiceRuns;
 import sfo.protocol.control.Answer;
@@ -247,8 +248,15 @@ public final class Services extends AbstractBehavior<Services.Command> {
         if (k == null || k.history().isEmpty() || group == null) {
             return;
         }
-        ServiceHistory begun =
-                k.history().get().and(new ServiceRun(appliance, now, Optional.empty(), ServiceRun.Outcome.RUNNING, ""));
+        ServiceHistory begun = k.history()
+                .get()
+                .and(new ServiceRun(
+                        appliance,
+                        now,
+                        Optional.empty(),
+                        ServiceRun.Outcome.RUNNING,
+                        "",
+                        k.service().destination()));
         known.put(key, Known.of(k.service(), begun, true));
         var unused = runner.run(group, k.service(), begun)
                 .thenAccept(end -> self.tell(new Ended(key, k.service(), end.history(), end.taken())));
@@ -337,28 +345,38 @@ public final class Services extends AbstractBehavior<Services.Command> {
     }
 
     private Behavior<Command> show(Show c) {
+        Instant now = clock.instant();
         List<ServiceView> views = new ArrayList<>();
-        Map<String, List<Reason>> wrong = new HashMap<>();
+        Map<Key, Reason> problems = new HashMap<>();
         for (Entry entry : entries()) {
             Known k = known.get(entry.key());
             ServiceHistory history =
                     k == null ? ServiceHistory.NONE : k.history().orElse(ServiceHistory.NONE);
-            views.add(AutoRules.view(entry, history, clock.instant()));
+            views.add(OverdueRules.withDeadline(AutoRules.view(entry, history, now), now));
             AutoRules.wrong(entry.group(), entry.service(), history, unseen(entry.service()))
-                    .ifPresent(reason -> wrong.computeIfAbsent(entry.group(), g -> new ArrayList<>())
-                            .add(reason));
+                    .ifPresent(reason -> problems.put(entry.key(), reason));
         }
         known.forEach((key, k) -> {
             if (k.history().isEmpty()) {
-                views.add(AutoRules.unknown(key.group(), k.service(), ServiceState.RESUMING));
-                if (!k.trouble().isEmpty()) {
-                    wrong.computeIfAbsent(key.group(), g -> new ArrayList<>())
-                            .add(AutoRules.unread(key.group(), k.service(), k.trouble()));
+                ServiceView resuming = AutoRules.unknown(key.group(), k.service(), ServiceState.RESUMING);
+                if (k.trouble().isEmpty()) {
+                    views.add(resuming);
+                } else {
+                    views.add(OverdueRules.withDeadline(resuming, now));
+                    problems.put(key, AutoRules.unread(key.group(), k.service(), k.trouble()));
                 }
             }
         });
         views.sort(Comparator.comparing(ServiceView::group)
                 .thenComparing(v -> v.service().name()));
+        Map<String, List<Reason>> wrong = new HashMap<>();
+        for (ServiceView view : views) {
+            Optional.ofNullable(
+                            problems.get(new Key(view.group(), view.service().name())))
+                    .or(() -> OverdueRules.of(view, views, now).map(OverdueRules.Overdue::reason))
+                    .ifPresent(reason -> wrong.computeIfAbsent(view.group(), g -> new ArrayList<>())
+                            .add(reason));
+        }
         c.reply().complete(new Shown(List.copyOf(views), wrong));
         return this;
     }

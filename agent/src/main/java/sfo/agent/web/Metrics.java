@@ -198,6 +198,13 @@ final class Metrics {
     }
 
     private void service(Views.ServiceView service) {
+        String name = service.service().name();
+        service.lastSuccess()
+                .ifPresent(
+                        at -> samples.time(Metric.SERVICE_LAST_SUCCESS_TIMESTAMP_SECONDS, at, service.group(), name));
+        if (service.overdueAt().isPresent()) {
+            samples.flag(Metric.SERVICE_OVERDUE, service.isOverdue(seen.at()), service.group(), name);
+        }
         if (service.state() != Views.ServiceState.DISABLED) {
             service.runs().stream()
                     .map(ServiceRun::outcome)
@@ -207,7 +214,7 @@ final class Metrics {
                             Metric.SERVICE_LAST_RUN_SUCCESS,
                             outcome == ServiceRun.Outcome.DONE,
                             service.group(),
-                            service.service().name()));
+                            name));
         }
     }
 

@@ -176,6 +176,18 @@ class ServicesTest {
     }
 
     @Test
+    void reportsAHangingRunAsOverdueUntilItSucceeds() {
+        volume.holds = service -> true;
+        ActorRef<Services.Command> a = agent("a");
+        a.tell(serving(service("s", "tank", "0 13 * * *").enabled(true, MINUTE.minus(Duration.ofDays(3)))));
+        awaitLoaded(a, 1);
+        assertThat(wrong(a)).extracting(Reason::code).containsExactly("AUTO-OVERDUE");
+        volume.held.countDown();
+        await().atMost(SOON).until(() -> view(a, "s").lastSuccess().isPresent());
+        assertThat(wrong(a)).isEmpty();
+    }
+
+    @Test
     void recordsAndReportsFailedRun() {
         ActorRef<Services.Command> a = agent("a");
         a.tell(serving(service("s", "tank", "0 13 * * *")));
@@ -325,6 +337,7 @@ class ServicesTest {
         a.tell(serving(service("s", "tank", "0 12 * * *")));
         await().atMost(SOON).until(() -> !wrong(a).isEmpty());
         assertThat(view(a, "s").state()).isEqualTo(ServiceState.RESUMING);
+        assertThat(view(a, "s").overdueAt()).isPresent();
         assertThat(wrong(a)).singleElement().satisfies(reason -> {
             assertThat(reason.code()).isEqualTo("AUTO-NOT-RESUMED");
             assertThat(reason.text()).contains("cannot read s.json");

@@ -91,7 +91,14 @@ class MetricsTest {
                 new ServiceRun("a", NOW, Optional.empty(), ServiceRun.Outcome.RUNNING, ""),
                 new ServiceRun("a", NOW, Optional.of(NOW), ServiceRun.Outcome.FAILED, ""),
                 new ServiceRun("a", NOW, Optional.of(NOW), ServiceRun.Outcome.DONE, ""));
-        return new Views.ServiceView("g1", service, Views.ServiceState.RUNNING, Optional.empty(), runs);
+        return new Views.ServiceView(
+                "g1",
+                service,
+                Views.ServiceState.RUNNING,
+                Optional.empty(),
+                runs,
+                Optional.of(Instant.ofEpochSecond(800)),
+                Optional.of(NOW.minusSeconds(1)));
     }
 
     private static String render(MirrorState mirror, List<Reason> reasons, Views.SagaView... operations) {
@@ -184,6 +191,8 @@ class MetricsTest {
                         "sfo_volume_size_bytes{group=g1,volume=tank} 100.0",
                         "sfo_backup_timestamp_seconds{source=a,stored_on=b} " + (double) (NOW.getEpochSecond() - 245),
                         "sfo_service_last_run_success{group=g1,service=hourly} 0.0",
+                        "sfo_service_last_success_timestamp_seconds{group=g1,service=hourly} 800.0",
+                        "sfo_service_overdue{group=g1,service=hourly} 1.0",
                         "sfo_certificate_expiry_timestamp_seconds{certificate=appliance} 2000.0",
                         "sfo_certificate_expiry_timestamp_seconds{certificate=authority} 3000.0");
     }

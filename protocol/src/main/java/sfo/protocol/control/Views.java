@@ -388,9 +388,26 @@ public final class Views {
     /**
      * @param next the next scheduled run, if the service is waiting
      * @param runs the latest runs, newest first; known only on the active appliance
+     * @param lastSuccess when the last successful run began, which is the age of its snapshot or copy
+     * @param overdueAt when an enabled snapshot or sync service becomes overdue unless a run succeeds
      */
     public record ServiceView(
-            String group, AutoService service, ServiceState state, Optional<Instant> next, List<ServiceRun> runs) {}
+            String group,
+            AutoService service,
+            ServiceState state,
+            Optional<Instant> next,
+            List<ServiceRun> runs,
+            Optional<Instant> lastSuccess,
+            Optional<Instant> overdueAt) {
+        public ServiceView(
+                String group, AutoService service, ServiceState state, Optional<Instant> next, List<ServiceRun> runs) {
+            this(group, service, state, next, runs, Optional.empty(), Optional.empty());
+        }
+
+        public boolean isOverdue(Instant now) {
+            return overdueAt.filter(now::isAfter).isPresent();
+        }
+    }
 
     /**
      * An appliance's NICs, plugins and storage, against which a group's definition is validated.

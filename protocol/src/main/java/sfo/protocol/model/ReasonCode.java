@@ -549,6 +549,11 @@ public enum ReasonCode {
             "The service's history could not be read",
             "Read `sfo history`, correct the cause, then disable and enable the service",
             Weight.WARNS),
+    AUTO_OVERDUE(
+            Area.AUTO_SERVICES,
+            "A snapshot or copy is [overdue](../operate/monitoring.md#overdue-snapshots-and-copies)",
+            "Read `sfo auto list`. Use `sfo auto run` if no service is running on the volume",
+            Weight.WARNS),
     AUTO_SUSPENDED(
             Area.AUTO_SERVICES,
             "The destination appliance is unreachable, or the time zone is unknown",

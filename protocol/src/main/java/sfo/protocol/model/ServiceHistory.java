@@ -6,6 +6,7 @@ import java.util.Optional;
 
 /**
  * The latest runs of an {@link AutoService}, newest first. Stored on the service's volume, so it survives a failover.
+ * The last successful run is kept however many runs follow it.
  */
 public record ServiceHistory(List<ServiceRun> runs) {
     public static final ServiceHistory NONE = new ServiceHistory(List.of());
@@ -13,7 +14,13 @@ public record ServiceHistory(List<ServiceRun> runs) {
     private static final int KEPT = 20;
 
     public ServiceHistory {
-        runs = List.copyOf(runs.subList(0, Math.min(KEPT, runs.size())));
+        List<ServiceRun> kept = new ArrayList<>(runs.subList(0, Math.min(KEPT, runs.size())));
+        runs.stream()
+                .filter(run -> run.outcome() == ServiceRun.Outcome.DONE)
+                .findFirst()
+                .filter(success -> !kept.contains(success))
+                .ifPresent(success -> kept.set(KEPT - 1, success));
+        runs = List.copyOf(kept);
     }
 
     public Optional<ServiceRun> last() {
@@ -29,7 +36,8 @@ public record ServiceHistory(List<ServiceRun> runs) {
 
     /** Replaces the newest run with its result. */
     public ServiceHistory endedBy(ServiceRun newest) {
-        return new ServiceHistory(runs.subList(1, runs.size())).and(newest);
+        return new ServiceHistory(runs.subList(1, runs.size()))
+                .and(newest.withDestination(runs.get(0).destination()));
     }
 
     /** Marks an unfinished newest run as interrupted. Call it only when no run is in progress here. */

@@ -1,6 +1,8 @@
 package sfo.protocol.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -9,8 +11,27 @@ import java.util.Optional;
  * @param appliance the appliance that ran it
  * @param ended empty while it runs, or if its end was never recorded
  * @param text a summary of the result or the error
+ * @param destination where it wrote to; empty if the service has no destination, or an older agent recorded the run
  */
-public record ServiceRun(String appliance, Instant started, Optional<Instant> ended, Outcome outcome, String text) {
+public record ServiceRun(
+        String appliance,
+        Instant started,
+        Optional<Instant> ended,
+        Outcome outcome,
+        String text,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) String destination) {
+    public ServiceRun {
+        destination = Objects.requireNonNullElse(destination, "");
+    }
+
+    public ServiceRun(String appliance, Instant started, Optional<Instant> ended, Outcome outcome, String text) {
+        this(appliance, started, ended, outcome, text, "");
+    }
+
+    ServiceRun withDestination(String other) {
+        return new ServiceRun(appliance, started, ended, outcome, text, other);
+    }
+
     public enum Outcome {
         RUNNING,
         DONE,

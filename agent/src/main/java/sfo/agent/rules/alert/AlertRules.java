@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import sfo.agent.rules.alert.Alert.Kind;
 import sfo.agent.rules.alert.Alert.Severity;
 import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.service.OverdueRules;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Health;
 import sfo.protocol.model.MirrorState;
@@ -94,6 +95,7 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
         }
         seen.usage().forEach(usage -> full(usage).ifPresent(alerts::add));
         seen.services().forEach(service -> failed(service).ifPresent(alerts::add));
+        seen.services().forEach(service -> overdue(seen, service).ifPresent(alerts::add));
         certificate(seen).ifPresent(alerts::add);
         return alerts;
     }
@@ -335,6 +337,17 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                         "auto-service " + name + " of group " + service.group() + " failed",
                         run.text(),
                         "sfo auto show " + service.group() + " " + name));
+    }
+
+    private static Optional<Alert> overdue(Observation seen, Views.ServiceView service) {
+        return OverdueRules.of(service, seen.services(), seen.at())
+                .map(overdue -> new Alert(
+                        Kind.SERVICE_OVERDUE,
+                        service.group() + "/" + service.service().name(),
+                        Severity.WARNING,
+                        overdue.summary(),
+                        overdue.detail(),
+                        overdue.command()));
     }
 
     private static Optional<Alert> certificate(Observation seen) {

@@ -28,6 +28,7 @@ class AlertRulesTest {
     private Instant backup = NOW.minusSeconds(600);
     private long usedPercent = 89;
     private List<ServiceRun.Outcome> runs = List.of(ServiceRun.Outcome.DONE, ServiceRun.Outcome.FAILED);
+    private Instant overdueAt = NOW;
     private Instant expiry = NOW.plus(Duration.ofDays(31));
     private List<Views.SagaView> operations = List.of();
 
@@ -52,7 +53,9 @@ class AlertRulesTest {
                 Optional.empty(),
                 runs.stream()
                         .map(outcome -> new ServiceRun("a", NOW, Optional.of(NOW), outcome, "3 errors"))
-                        .toList());
+                        .toList(),
+                Optional.empty(),
+                Optional.of(overdueAt));
         return new Observation(
                 NOW,
                 new Views.StatusView(self, "1", "boot", List.of(), List.of(group)),
@@ -101,6 +104,15 @@ class AlertRulesTest {
         reasons = reason("NIC-MISSING", Reason.Weight.BLOCKS);
         assertThat(alerts().get(0).detail()).contains("would be refused");
         assertThat(alerts().get(0).command()).isEqualTo("sfo check files");
+    }
+
+    @Test
+    void anOverdueServiceRaisesAnAlertWithItsCommand() {
+        self = "a";
+        overdueAt = NOW.minusSeconds(1);
+        assertThat(only(Kind.SERVICE_OVERDUE))
+                .extracting(Alert::subject, Alert::command)
+                .containsExactly("files/weekly", "sfo auto run files weekly");
     }
 
     @Test
