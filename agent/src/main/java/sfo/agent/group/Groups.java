@@ -34,6 +34,7 @@ import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.readiness.AccountRules;
 import sfo.config.load.Settings;
 import sfo.ops.api.Call;
+import sfo.protocol.control.ImageSpace;
 import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.control.Views.SurveyView;
 import sfo.protocol.events.RegistryEvent;
@@ -346,6 +347,10 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 .orElseGet(() -> CompletableFuture.completedFuture(List.of()));
         CompletionStage<List<StorageView>> storage =
                 around.runner().blocking(() -> around.host().storage(kind -> withStorage, Call.within(STORAGE_SCAN)));
+        CompletionStage<List<ImageSpace>> imageSpace = group.filter(asked -> withStorage)
+                .map(asked ->
+                        around.runner().blocking(() -> around.host().imageSpace(asked, Call.within(STORAGE_SCAN))))
+                .orElseGet(() -> CompletableFuture.completedFuture(List.of()));
         around.runner()
                 .blocking(() -> new SurveyView(
                         around.self(),
@@ -359,6 +364,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                         Feature.supported()))
                 .thenCombine(storage, SurveyView::with)
                 .thenCombine(findings, SurveyView::withFindings)
+                .thenCombine(imageSpace, SurveyView::withImageSpace)
                 .whenComplete((survey, error) -> {
                     if (error == null) {
                         then.accept(survey);

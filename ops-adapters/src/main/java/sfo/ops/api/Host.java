@@ -10,6 +10,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import sfo.ops.volume.Mirror;
+import sfo.protocol.control.ImageSpace;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
@@ -94,6 +95,11 @@ public interface Host {
 
     /** Warns of this appliance's disks that make the group's shares slow. It does not wait for a hung disk. */
     default List<Reason> probeDisks(GroupDefinition group, boolean served) throws HostException {
+        return List.of();
+    }
+
+    /** The space for the snapshots of those volumes whose snapshots are image files. */
+    default List<ImageSpace> imageSpace(GroupDefinition group, Call call) throws HostException {
         return List.of();
     }
 

@@ -25,10 +25,13 @@ import sfo.ops.api.LifeProbe;
 import sfo.ops.api.LunFiles;
 import sfo.ops.api.ServiceRuns;
 import sfo.ops.autoservice.VolumeServices;
+import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.ops.exec.Exec;
 import sfo.ops.faults.Faults;
 import sfo.ops.fence.FenceAgents;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.fs.CreatedDirectories;
+import sfo.protocol.control.ImageSpace;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.GroupDefinition;
@@ -196,6 +199,17 @@ public final class EmbeddedHost implements Host, AutoCloseable {
     @Override
     public LunFiles lunFiles() {
         return new EmbeddedLuns(this);
+    }
+
+    @Override
+    public List<ImageSpace> imageSpace(GroupDefinition group, Call call) {
+        return group.volumes().stream()
+                .map(volume -> {
+                    Path root = volumes().data(new VolumeId(group.name(), volume.name()));
+                    long free = CreatedDirectories.nearest(root).toFile().getUsableSpace();
+                    return new ImageSpace(volume.name(), root.toString(), 0, free, false, List.of());
+                })
+                .toList();
     }
 
     @Override

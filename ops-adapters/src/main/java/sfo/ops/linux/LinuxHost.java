@@ -81,6 +81,7 @@ import sfo.ops.volume.fs.PoolImport;
 import sfo.ops.volume.qemu.QemuMirror;
 import sfo.ops.volume.shared.SharedDisk;
 import sfo.ops.volume.snapshot.SnapshotMirror;
+import sfo.protocol.control.ImageSpace;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.control.Views.PluginView;
@@ -369,6 +370,11 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public List<Reason> probeDisks(GroupDefinition group, boolean served) throws HostException {
         return slowFlushes.of(group, served);
+    }
+
+    @Override
+    public List<ImageSpace> imageSpace(GroupDefinition group, Call call) throws HostException {
+        return new ImageSpaces(ownMirror, drbd).of(group, call);
     }
 
     @Override

@@ -417,6 +417,7 @@ public final class Views {
      * @param storage its storage, if requested; empty from older agents
      * @param features the names of the {@link Feature}s that its agent supports
      * @param findings its problems with the group that the request named
+     * @param imageSpace its space for that group's snapshot images, if storage was requested; empty from older agents
      */
     public record SurveyView(
             String appliance,
@@ -426,12 +427,27 @@ public final class Views {
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> peers,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<StorageView> storage,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> features,
-            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Reason> findings) {
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Reason> findings,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<ImageSpace> imageSpace) {
         public SurveyView {
+            imageSpace = Objects.requireNonNullElse(imageSpace, List.of());
             findings = Objects.requireNonNullElse(findings, List.of());
             features = Objects.requireNonNullElse(features, List.of());
             peers = Objects.requireNonNullElse(peers, List.of());
             storage = Objects.requireNonNullElse(storage, List.of());
+        }
+
+        /** A survey without the space for snapshot images. */
+        public SurveyView(
+                String appliance,
+                List<NicView> nics,
+                List<PluginView> plugins,
+                boolean witness,
+                List<String> peers,
+                List<StorageView> storage,
+                List<String> features,
+                List<Reason> findings) {
+            this(appliance, nics, plugins, witness, peers, storage, features, findings, List.of());
         }
 
         /** A survey without findings. */
@@ -468,11 +484,15 @@ public final class Views {
         }
 
         public SurveyView with(List<StorageView> found) {
-            return new SurveyView(appliance, nics, plugins, witness, peers, found, features, findings);
+            return new SurveyView(appliance, nics, plugins, witness, peers, found, features, findings, imageSpace);
         }
 
         public SurveyView withFindings(List<Reason> found) {
-            return new SurveyView(appliance, nics, plugins, witness, peers, storage, features, found);
+            return new SurveyView(appliance, nics, plugins, witness, peers, storage, features, found, imageSpace);
+        }
+
+        public SurveyView withImageSpace(List<ImageSpace> found) {
+            return new SurveyView(appliance, nics, plugins, witness, peers, storage, features, findings, found);
         }
 
         /** The survey of an appliance that is not a witness and lists no peers. */

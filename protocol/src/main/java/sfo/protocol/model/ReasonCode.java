@@ -554,6 +554,11 @@ public enum ReasonCode {
             "A snapshot or copy is [overdue](../operate/monitoring.md#overdue-snapshots-and-copies)",
             "Read `sfo auto list`. Use `sfo auto run` if no service is running on the volume",
             Weight.WARNS),
+    AUTO_RETENTION_TOO_LARGE(
+            Area.AUTO_SERVICES,
+            "A member has too little space for the snapshot images that a new service keeps",
+            "Free up space, keep fewer snapshots, or use btrfs or ZFS",
+            Weight.WARNS),
     AUTO_SUSPENDED(
             Area.AUTO_SERVICES,
             "The destination appliance is unreachable, or the time zone is unknown",

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.ByteSizes;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Volume;
 
@@ -141,16 +142,6 @@ public final class MirrorTable {
 
     /** Formats a size in powers of 1024, such as {@code 100G} or {@code 1.5T}. */
     public static String size(long bytes) {
-        String units = "BKMGTPE";
-        int unit = 0;
-        double value = bytes;
-        while (value >= 1024 && unit + 1 < units.length()) {
-            value /= 1024;
-            unit++;
-        }
-        String number = value == Math.rint(value) || value >= 100
-                ? String.format(Locale.ROOT, "%.0f", value)
-                : String.format(Locale.ROOT, "%.1f", value);
-        return number + units.charAt(unit);
+        return ByteSizes.format(bytes);
     }
 }

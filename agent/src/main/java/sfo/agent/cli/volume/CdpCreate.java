@@ -42,6 +42,7 @@ import sfo.protocol.model.Volume;
             "",
             "Examples:",
             "  sfo cdp create g1/tank --size 100G",
+            "  sfo cdp create g1/docs --size 100G --fs btrfs",
             "  sfo cdp create g1/tank --size 2T --fs xfs --backing a=/dev/sdb --backing b=/dev/sdc",
             "  sfo cdp create g1/pool --size 1T --fs zfs --backing a=/dev/sdd --backing b=/dev/sdd",
             "  sfo cdp create g1/files --keep-data --backing a=/dev/sde1 --backing b=/dev/sde",
@@ -62,6 +63,10 @@ final class CdpCreate extends Subcommand {
     private static final Pattern LUN = Pattern.compile(
             "(\\d{1,3}(?:\\.\\d{1,3}){3})(:\\d{1,5})?,((?:iqn|eui|naa)\\.[^,/\\s]+)(?:,(\\d|\\d\\d|1\\d\\d))?");
 
+    private static final String SNAPSHOT_HINT =
+            "\nFile system: ext4, whose snapshots are whole images on one appliance."
+                    + "\nFor regular snapshots, create the volume with --fs btrfs or --fs zfs instead.";
+
     @Parameters(
             arity = "0..1",
             paramLabel = "GROUP/VOLUME",
@@ -81,7 +86,9 @@ final class CdpCreate extends Subcommand {
     @Option(
             names = "--fs",
             paramLabel = "ext4|xfs|btrfs|zfs",
-            description = "The file system. Default: ext4. With zfs, the host's ZFS creates a pool named GROUP.VOLUME.")
+            description =
+                    "The file system. Default: ext4. Choose btrfs or zfs if you want snapshots: theirs store only changes"
+                            + " and follow a failover. With zfs, the host's ZFS creates a pool named GROUP.VOLUME.")
     @Nullable
     String fs;
 
@@ -292,7 +299,8 @@ final class CdpCreate extends Subcommand {
                 ? answer
                 : new Answer(
                         answer.exit(),
-                        answer.text() + "\nEngine: " + choice.describe() + ".",
+                        answer.text() + "\nEngine: " + choice.describe() + "."
+                                + (fs == null && !keepData ? SNAPSHOT_HINT : ""),
                         answer.reasons(),
                         answer.body());
     }

@@ -171,6 +171,11 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         return new DrbdCopies.ForDrill(side(group, volume.name()), volume, scratch, run);
     }
 
+    /** The directory for the snapshots of the group's managed volumes. */
+    public Path imageDirectory(String group) {
+        return data.resolve(group);
+    }
+
     /** Block-level snapshots of a managed volume; empty for any other. */
     public Optional<Snapshots> snapshots(String group, String volume) throws HostException {
         DrbdVolume side = side(group, volume);
@@ -183,7 +188,10 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
         var freeze = new FileSystemFreeze(side.freeze(), () -> managedDevice(managed.get()));
         return Optional.of(new SnapshotImages(
-                group, managed.get(), data.resolve(group), new DrbdCopies.ForImage(exec, side, managed.get(), freeze)));
+                group,
+                managed.get(),
+                imageDirectory(group),
+                new DrbdCopies.ForImage(exec, side, managed.get(), freeze)));
     }
 
     @Override

@@ -601,7 +601,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return exec;
     }
 
-    Backing backing(String group, Volume volume) {
+    public Backing backing(String group, Volume volume) {
         String given = volume.backing().getOrDefault(appliance, "");
         Path path = given.isEmpty() ? images(group).resolve(volume.name() + ".img") : Path.of(given);
         return new Backing(path, volume);
@@ -619,7 +619,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
      * The directory for copies of a volume. It is beside the backing file if there is one, so that copies can be
      * clones.
      */
-    Path keptFolder(String group, Volume volume) {
+    public Path keptFolder(String group, Volume volume) {
         Backing backing = backing(group, volume);
         Path folder = backing.path().toAbsolutePath().getParent();
         return backing.isDevice() || folder == null ? images(group) : folder;

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import sfo.agent.group.Groups;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.group.Services;
@@ -17,9 +18,11 @@ import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.access.HostAction;
 import sfo.agent.rules.definition.AutoRules;
+import sfo.agent.rules.service.SnapshotCosts;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.control.Views;
@@ -55,7 +58,25 @@ public final class LocalServices implements ServiceOperations {
                 now -> refusal(group, service)
                         .thenCompose(refusal -> refusal.isPresent()
                                 ? CompletableFuture.completedFuture(refusal.get())
-                                : access.change(group, change, done, by)));
+                                : access.change(group, change, done, by)
+                                        .thenCompose(answer -> answer.exit() == ExitCode.DONE
+                                                        && service.kind() == AutoService.Kind.SNAP
+                                                ? withCosts(answer, new SnapshotCosts(change.apply(now), service))
+                                                : CompletableFuture.completedFuture(answer))));
+    }
+
+    private CompletionStage<Answer> withCosts(Answer created, SnapshotCosts costs) {
+        List<String> asked = costs.usesImages() ? costs.group().members() : List.of();
+        return access.survey(asked, true, Optional.of(costs.group()))
+                .thenApply(surveys -> surveys.stream()
+                        .collect(Collectors.toMap(Views.SurveyView::appliance, Views.SurveyView::imageSpace)))
+                .thenCompose(spaces -> part.runner()
+                        .blocking(() -> new Answer(
+                                        created.exit(),
+                                        created.text() + "\n" + costs.describe(spaces),
+                                        created.reasons(),
+                                        created.body())
+                                .besides(costs.warnings(spaces))));
     }
 
     /** Why the service cannot run on this appliance. */
