@@ -19,7 +19,7 @@ final class DrbdTunnel {
     /** An attempt lasts long enough for WireGuard to repeat a lost handshake twice. */
     private static final Duration ATTEMPT = Duration.ofSeconds(15);
 
-    private record Attempt(String ownKey, Peer peer, long startedAt) {}
+    private record Attempt(String ownKey, Peer peer, long startedAt, long receivedBefore) {}
 
     private final Exec exec;
     private final DrbdVolume side;
@@ -86,7 +86,7 @@ final class DrbdTunnel {
         if (same.isPresent() && exchangedAt - same.get().startedAt() < ATTEMPT.toNanos()) {
             return ownKey;
         }
-        fault = same.isPresent() ? Optional.of(diagnose(volume, member, call)) : Optional.empty();
+        fault = same.isPresent() ? Optional.of(diagnose(volume, member, same.get(), call)) : Optional.empty();
         attempt = Optional.empty();
         side.publish(volume);
         try {
@@ -98,13 +98,14 @@ final class DrbdTunnel {
                     "if another program has the port, stop it; to find it, run: ss -ulpn sport = " + volume.port()));
             throw new HostException(text, e);
         }
-        attempt = Optional.of(new Attempt(ownKey, peer, System.nanoTime()));
+        attempt = Optional.of(
+                new Attempt(ownKey, peer, System.nanoTime(), device(volume).receivedBytes(call)));
         return ownKey;
     }
 
-    private Reason diagnose(Volume volume, String member, Call call) throws HostException {
+    private Reason diagnose(Volume volume, String member, Attempt failed, Call call) throws HostException {
         WireGuardDevice device = device(volume);
-        return device.hasHandshake(call)
+        return device.receivedBytes(call) > failed.receivedBefore()
                 ? ReasonCode.TUNNEL_DOWN.warns(
                         member + " answers on " + describe(volume) + ", but DRBD does not connect through it",
                         "allow traffic on the interface " + device.name()

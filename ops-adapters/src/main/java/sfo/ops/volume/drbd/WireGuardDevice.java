@@ -7,6 +7,7 @@ import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,9 @@ record WireGuardDevice(Exec exec, int port) {
     private static final int OVERHEAD = 80;
 
     private static final int ETHERNET_MTU = 1500;
+
+    /** WireGuard rejects older session keys. */
+    private static final int SESSION_SECONDS = 180;
 
     /** Admits only the one connection, because other services may trust a client that has a loopback address. */
     private static final String FILTER = """
@@ -136,7 +140,8 @@ record WireGuardDevice(Exec exec, int port) {
     }
 
     /**
-     * Makes this the only peer, and discards the earlier session and its handshake timestamp.
+     * Makes this the only peer. A current session is kept, because DRBD may be connecting through it. Without one, the peer is
+     * configured afresh, which discards its handshake timestamp.
      *
      * @param local this appliance's mirror address
      */
@@ -154,7 +159,9 @@ record WireGuardDevice(Exec exec, int port) {
         String endpoint = (peer.address() instanceof Inet6Address ? "[" + host + "]" : host) + ":" + port;
         String inner = peer.end().address(port) + "/32";
         List<String> argv = new ArrayList<>(List.of("wg", "set", name(), "listen-port", String.valueOf(port)));
-        show("peers", call).lines().forEach(former -> argv.addAll(List.of("peer", former, "remove")));
+        for (String former : obsoletePeers(show("latest-handshakes", call), peer.publicKey(), Instant.now())) {
+            argv.addAll(List.of("peer", former, "remove"));
+        }
         argv.addAll(List.of("peer", peer.publicKey(), "endpoint", endpoint, "allowed-ips", inner));
         exec.need(call, argv, "");
         String mtu = String.valueOf(mtuAt(local).orElse(ETHERNET_MTU) - OVERHEAD);
@@ -163,9 +170,23 @@ record WireGuardDevice(Exec exec, int port) {
         exec.need(call, "ip", "route", "replace", "table", "local", inner, "dev", name());
     }
 
-    /** Whether the peer has answered since {@link #connect}. */
-    boolean hasHandshake(Call call) throws HostException {
-        return show("latest-handshakes", call).lines().anyMatch(line -> !line.endsWith("\t0"));
+    /** @param handshakes a line for each peer, with its key and the time of its latest handshake */
+    static List<String> obsoletePeers(String handshakes, String wanted, Instant now) {
+        return handshakes
+                .lines()
+                .map(line -> line.split("\t"))
+                .filter(fields -> !fields[0].equals(wanted)
+                        || Math.abs(now.getEpochSecond() - Long.parseLong(fields[1])) > SESSION_SECONDS)
+                .map(fields -> fields[0])
+                .toList();
+    }
+
+    /** Changes whenever the peer answers. */
+    long receivedBytes(Call call) throws HostException {
+        return show("transfer", call)
+                .lines()
+                .mapToLong(line -> Long.parseLong(line.split("\t")[1]))
+                .sum();
     }
 
     void remove(Call call) throws HostException {
