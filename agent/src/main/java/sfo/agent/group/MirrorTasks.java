@@ -132,7 +132,7 @@ final class MirrorTasks {
         return new Mirror.OtherSide() {
             @Override
             public void begins() throws HostException {
-                askToBegin(opened, volume, opened.target());
+                askToBegin(opened, volume, opened.target().withoutTunnelKey());
             }
 
             @Override

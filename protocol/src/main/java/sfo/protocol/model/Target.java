@@ -26,4 +26,8 @@ public record Target(
     public Target withTunnelKey(String key) {
         return new Target(volume, host, port, export, Optional.of(key));
     }
+
+    public Target withoutTunnelKey() {
+        return new Target(volume, host, port, export);
+    }
 }

@@ -80,6 +80,9 @@ final class DrbdTunnel {
         exchangedAt = System.nanoTime();
         DrbdFiles files = side.files();
         String ownKey = publicKey(volume, call);
+        if (ownKey.equals(publicKey)) {
+            throw new HostException(member + " sent the tunnel key of " + files.self() + " instead of its own");
+        }
         Peer peer = new Peer(publicKey, files.mirrorAddress(member), End.of(member, files.self()));
         Optional<Attempt> same = attempt.filter(
                 last -> last.ownKey().equals(ownKey) && last.peer().equals(peer));
