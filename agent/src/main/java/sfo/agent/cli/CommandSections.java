@@ -14,6 +14,7 @@ import sfo.agent.cli.iscsi.TargetCommands;
 import sfo.agent.cli.service.ServiceSubcommands;
 import sfo.agent.cli.share.ShareSubcommands;
 import sfo.agent.cli.volume.CdpCommands;
+import sfo.agent.cli.volume.SnapshotCommands;
 
 /** The top-level commands, under the headings and in the order of {@code sfo -h}. */
 final class CommandSections {
@@ -24,7 +25,7 @@ final class CommandSections {
             new Section("Shares and services", ShareSubcommands.ALL)
                     .and(List.of(TargetCommands.class))
                     .and(ServiceSubcommands.ALL),
-            new Section("Volumes and backups", List.of(CdpCommands.class, BackupCommands.class))
+            new Section("Volumes and backups", List.of(CdpCommands.class, SnapshotCommands.class, BackupCommands.class))
                     .and(FailoverSubcommands.CHECKPOINTS),
             new Section("Setup and administration", ApplianceSubcommands.PLUGINS)
                     .and(List.of(SwitchCommands.class))

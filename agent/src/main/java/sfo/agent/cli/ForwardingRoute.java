@@ -51,6 +51,12 @@ final class ForwardingRoute {
             "auto enable",
             "auto disable",
             "auto destroy",
+            "snapshot create",
+            "snapshot mount",
+            "snapshot unmount",
+            "snapshot restore",
+            "snapshot abandon",
+            "snapshot destroy",
             "cdp create",
             "cdp grow");
 
@@ -115,7 +121,8 @@ final class ForwardingRoute {
         if (command.startsWith("sfo auto") && names.size() == 1) {
             return group.services().stream().anyMatch(service -> service.name().equals(first));
         }
-        boolean onlyVolume = command.equals("sfo cdp grow") && !first.contains("/");
+        boolean onlyVolume =
+                (command.equals("sfo cdp grow") || command.startsWith("sfo snapshot")) && !first.contains("/");
         return onlyVolume ? group.volume(first).isPresent() : first.split("/", -1)[0].equals(group.name());
     }
 

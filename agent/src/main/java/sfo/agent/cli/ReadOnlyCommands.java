@@ -28,6 +28,7 @@ public final class ReadOnlyCommands {
             "auto list",
             "auto show",
             "cdp show",
+            "snapshot list",
             "backup list",
             "backup show",
             "backup diff",

@@ -4,6 +4,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -19,6 +20,7 @@ import sfo.agent.startup.StartRefused;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.peer.ForwardedCommand;
 import sfo.protocol.peer.RemoteCommand;
+import sfo.protocol.peer.SnapshotRequest;
 
 /** Runs the control socket outside the actor system, so that clients get a response while it restarts. */
 public final class ControlPart implements Part {
@@ -52,6 +54,16 @@ public final class ControlPart implements Part {
                 new ForwardedCommands(awaitingStart(supplier), agent.settings().run());
         endpoints = List.of(
                 readOnly,
+                new PeerEndpoint<>(
+                        SnapshotRequest.PATH,
+                        SnapshotRequest.class,
+                        (caller, request) -> awaitingStart(supplier)
+                                .get()
+                                .snapshots()
+                                .answer(caller, request)
+                                .toCompletableFuture()
+                                .orTimeout(12, TimeUnit.SECONDS)
+                                .join()),
                 new PeerEndpoint<>(
                         ForwardedCommand.PATH,
                         ForwardedCommand.class,

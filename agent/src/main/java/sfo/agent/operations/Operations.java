@@ -19,6 +19,8 @@ public interface Operations {
 
     GrowthOperations growth();
 
+    SnapshotOperations snapshots();
+
     PackageOperations packages();
 
     PeerOperations peers();

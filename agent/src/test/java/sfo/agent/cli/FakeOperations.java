@@ -32,6 +32,7 @@ import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.SharedSettingsOperations;
+import sfo.agent.operations.SnapshotOperations;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.UnitOperations;
@@ -590,6 +591,11 @@ public final class FakeOperations
     @Override
     public GrowthOperations growth() {
         return new FakeGrowth();
+    }
+
+    @Override
+    public SnapshotOperations snapshots() {
+        throw new UnsupportedOperationException("SnapshotCommandsIT runs these commands on agents");
     }
 
     @Override

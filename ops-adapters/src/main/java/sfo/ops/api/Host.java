@@ -39,6 +39,10 @@ public interface Host {
 
     ServiceRuns serviceRuns();
 
+    default VolumeSnapshots snapshots() throws HostException {
+        throw new HostException("this host has no snapshots");
+    }
+
     default Restores restores() {
         return Restores.NONE;
     }

@@ -8,6 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.SnapshotName;
 
 /**
  * Distinguishes the snapshots of snapshot services from those of sync services, whose names have the same form. The
@@ -33,8 +34,11 @@ public final class SnapServices {
         return snapshot.substring(snapshot.length() - "2026-11-22T030000.000Z".length());
     }
 
-    /** Whether a snapshot service of the volume at {@code root} took this snapshot. */
+    /** Whether an operator or a snapshot service of the volume at {@code root} took this snapshot. */
     public static boolean took(Path root, String snapshot) throws HostException {
+        if (SnapshotName.isRequested(snapshot)) {
+            return true;
+        }
         Matcher name = NAME.matcher(snapshot);
         if (!name.matches()) {
             return false;

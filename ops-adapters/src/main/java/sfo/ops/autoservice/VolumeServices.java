@@ -8,6 +8,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -30,11 +31,17 @@ public final class VolumeServices implements ServiceRuns {
 
     private final Place place;
     private final Gate gate;
+    private final VolumeGuard guard;
     private final Copying copying;
     private final Destinations destinations;
 
     /** @param run a directory that is cleared at boot */
     public VolumeServices(Path run, Exec exec, Place place) {
+        this(run, exec, place, VolumeGuard.NONE);
+    }
+
+    public VolumeServices(Path run, Exec exec, Place place, VolumeGuard guard) {
+        this.guard = guard;
         this.place = place;
         this.gate = new Gate(run, exec, place);
         this.copying = new Copying(exec, place);
@@ -158,7 +165,13 @@ public final class VolumeServices implements ServiceRuns {
             Instant created = VolumeIdentity.read(place.root(group, service.volume()))
                     .map(VolumeIdentity::created)
                     .orElse(Instant.EPOCH);
-            return names.stream()
+            List<String> unused = new ArrayList<>();
+            for (String name : names) {
+                if (!guard.isInUse(group, service.volume(), name)) {
+                    unused.add(name);
+                }
+            }
+            return unused.stream()
                     .filter(name -> service.took(name).filter(created::isAfter).isEmpty())
                     .toList();
         });
@@ -166,7 +179,7 @@ public final class VolumeServices implements ServiceRuns {
 
     @Override
     public void snapshot(String group, AutoService service, String name, Call call) throws HostException {
-        gate.pass(group, service, call, tagged -> {
+        exclusively(group, service, call, tagged -> {
             Snapshots snapshots = any(group, service);
             byte[] kind = service.kind().name().getBytes(StandardCharsets.UTF_8);
             place.write(group, service.volume(), SnapServices.kindFile(service.name()), kind);
@@ -177,8 +190,10 @@ public final class VolumeServices implements ServiceRuns {
 
     @Override
     public void removeSnapshot(String group, AutoService service, String name, Call call) throws HostException {
-        gate.pass(group, service, call, tagged -> {
-            any(group, service).remove(name, tagged);
+        exclusively(group, service, call, tagged -> {
+            if (!guard.isInUse(group, service.volume(), name)) {
+                any(group, service).remove(name, tagged);
+            }
             return name;
         });
     }
@@ -216,7 +231,7 @@ public final class VolumeServices implements ServiceRuns {
 
     @Override
     public String sync(String group, AutoService service, Call call) throws HostException {
-        return gate.pass(group, service, call, tagged -> copying.sync(group, service, tagged));
+        return exclusively(group, service, call, tagged -> copying.sync(group, service, tagged));
     }
 
     @Override
@@ -227,6 +242,11 @@ public final class VolumeServices implements ServiceRuns {
 
     @Override
     public Moved move(String group, AutoService service, List<Seen> files, Call call) throws HostException {
-        return gate.pass(group, service, call, tagged -> copying.move(group, service, files, tagged));
+        return exclusively(group, service, call, tagged -> copying.move(group, service, files, tagged));
+    }
+
+    /** Waits outside the gate, so that stopping the service does not wait for a restore. */
+    private <T> T exclusively(String group, AutoService service, Call call, Gate.Act<T> act) throws HostException {
+        return guard.exclusively(group, service, call, () -> gate.pass(group, service, call, act));
     }
 }

@@ -24,11 +24,13 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.api.LunFiles;
 import sfo.ops.api.ServiceRuns;
+import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.ops.exec.Exec;
 import sfo.ops.faults.Faults;
 import sfo.ops.fence.FenceAgents;
+import sfo.ops.snapshot.HostSnapshots;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.fs.CreatedDirectories;
 import sfo.protocol.control.ImageSpace;
@@ -55,6 +57,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
     private final EmbeddedMirror mirror;
     private final LifeProbe probe;
     private final VolumeServices services;
+    private final HostSnapshots snapshots;
     private final FenceAgents fences;
 
     private final Map<String, Long> until = new ConcurrentHashMap<>();
@@ -70,7 +73,15 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         this.mounts = new FileSystems(this, volumes);
         this.mirror = new EmbeddedMirror(this, volumes);
         this.probe = new EmbeddedProbe(this, witnesses);
-        this.services = new VolumeServices(world.run(appliance).resolve("auto"), new Exec(), new EmbeddedVolumes(this));
+        this.snapshots = new HostSnapshots(
+                appliance,
+                new Exec(),
+                new EmbeddedVolumes(this),
+                new EmbeddedSnapshots(this),
+                world.appliance(appliance).resolve("restoring"),
+                Optional.of(faults));
+        this.services = new VolumeServices(
+                world.run(appliance).resolve("auto"), new Exec(), new EmbeddedVolumes(this), snapshots);
         this.fences = new FenceAgents(new Exec(), peers);
     }
 
@@ -182,8 +193,8 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         all.add(mirror.primary());
         all.add(mirror.mirrored());
         all.add(faults.around(mounts.check()));
-        all.add(faults.around(mounts));
-        all.add(faults.around(new Pools(mounts)));
+        all.add(snapshots.around(faults.around(mounts)));
+        all.add(snapshots.around(faults.around(new Pools(mounts))));
         all.addAll(new NetworkAdapters(this).all());
         all.addAll(new ServerAdapters(this).all());
         all.addAll(new TargetAdapters(this).all());
@@ -215,6 +226,11 @@ public final class EmbeddedHost implements Host, AutoCloseable {
     @Override
     public ServiceRuns serviceRuns() {
         return services;
+    }
+
+    @Override
+    public VolumeSnapshots snapshots() {
+        return snapshots;
     }
 
     @Override

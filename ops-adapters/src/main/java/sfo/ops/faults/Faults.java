@@ -141,6 +141,11 @@ public final class Faults {
             }
 
             @Override
+            public void keep(R resource, Call call) throws HostException {
+                inner.keep(resource, call);
+            }
+
+            @Override
             public void apply(R resource, Call call) throws HostException {
                 around(name, APPLY, call, () -> {
                     inner.apply(resource, call);

@@ -30,6 +30,7 @@ import sfo.ops.api.Restores;
 import sfo.ops.api.ServiceRuns;
 import sfo.ops.api.StartChecks;
 import sfo.ops.api.UserAccounts;
+import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.drill.AfterDrills;
 import sfo.ops.drill.ReplicaDrills;
@@ -69,6 +70,8 @@ import sfo.ops.share.smb.PersistentHandles;
 import sfo.ops.share.smb.SmbClients;
 import sfo.ops.share.smb.SmbPasswords;
 import sfo.ops.share.smb.SmbServerAdapter;
+import sfo.ops.snapshot.HostSnapshots;
+import sfo.ops.snapshot.LinuxSnapshotAccess;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.drbd.DrbdFiles;
@@ -117,6 +120,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final UserAccounts users;
     private final LunFiles lunFiles;
     private final VolumeServices services;
+    private final HostSnapshots volumeSnapshots;
     private final FenceAgents fences;
     private final StorageScanner found;
     private final OfflineResources offline;
@@ -210,8 +214,15 @@ public final class LinuxHost implements Host, AutoCloseable {
                                 server -> !server.portals().isEmpty(), kernelIscsi, new IscsiServerAdapter(servers)),
                         new AnsweringTargetsAdapter(this::mountPoint)));
         lunFiles = new AllocatedFiles(exec, this::mountPoint);
-        services = new VolumeServices(
-                settings.run().resolve("auto"), exec, new MountedVolumes(exec, this::mountPoint, mirror::snapshots));
+        MountedVolumes mounted = new MountedVolumes(exec, this::mountPoint, mirror::snapshots);
+        volumeSnapshots = new HostSnapshots(
+                settings.appliance(),
+                exec,
+                mounted,
+                new LinuxSnapshotAccess(exec, this::mountPoint, offline::areCurrent),
+                settings.data().resolve("restoring"),
+                faults);
+        services = new VolumeServices(settings.run().resolve("auto"), exec, mounted, volumeSnapshots);
         families.put("auto-service", List.of(services.adapter()));
         fences = new FenceAgents(exec, settings.peers());
         found = new StorageScanner(exec, ownMirror.records());
@@ -239,6 +250,7 @@ public final class LinuxHost implements Host, AutoCloseable {
                 .<Adapter<? extends Resource>>map(restores::around)
                 .<Adapter<? extends Resource>>map(
                         adapter -> faults.isPresent() ? faults.get().around(adapter) : adapter)
+                .<Adapter<? extends Resource>>map(volumeSnapshots::around)
                 .toList();
     }
 
@@ -260,6 +272,11 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public ServiceRuns serviceRuns() {
         return services;
+    }
+
+    @Override
+    public VolumeSnapshots snapshots() {
+        return volumeSnapshots;
     }
 
     @Override

@@ -7,15 +7,18 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.iscsi.AllocatedFiles;
 import sfo.ops.iscsi.TargetChecks;
 import sfo.ops.share.ShareChecks;
+import sfo.ops.snapshot.RestoreLog;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
@@ -32,6 +35,10 @@ import sfo.protocol.plan.Resource;
 final class OfflineResources {
     private static final List<String> SERVERS = List.of("SmbServer", "NfsServer", "IscsiServer");
 
+    /** A running server, and what it leaves out. That is unknown while it is being changed. */
+    private record Running(Resource server, Optional<Set<String>> withheld) {}
+
+    private final Map<Path, Running> running = new ConcurrentHashMap<>();
     private final Path directory;
     private volatile Consumer<String> repaired = group -> {};
 
@@ -76,6 +83,7 @@ final class OfflineResources {
         for (IscsiTarget target : targets) {
             faults.putAll(TargetChecks.faults(target, mounts));
         }
+        restoring(shares, targets, mounts).forEach((name, reason) -> faults.put(name, reason.text()));
         return faults;
     }
 
@@ -126,16 +134,76 @@ final class OfflineResources {
             repaired.accept(group.name());
         }
         withheld.forEach(name -> faults.putIfAbsent(name, "the fault is repaired and service is about to resume"));
+        Map<String, Reason> restoring = restoring(group.shares(), group.targets(), mounts);
         return faults.entrySet().stream()
-                .map(fault -> ReasonCode.RESOURCE_OFFLINE
-                        .warns(
-                                fault.getKey()
-                                        + (withheld.contains(fault.getKey())
-                                                ? " is offline: "
-                                                : " is broken, and a failover would leave it offline: ")
-                                        + fault.getValue(),
-                                "repair it on the active appliance, which then serves it automatically, or remove it from the group")
-                        .about(fault.getKey()))
+                .map(fault -> restoring.containsKey(fault.getKey())
+                        ? restoring.get(fault.getKey())
+                        : ReasonCode.RESOURCE_OFFLINE
+                                .warns(
+                                        fault.getKey()
+                                                + (withheld.contains(fault.getKey())
+                                                        ? " is offline: "
+                                                        : " is broken, and a failover would leave it offline: ")
+                                                + fault.getValue(),
+                                        "repair it on the active appliance, which then serves it automatically, or remove it from the group")
+                                .about(fault.getKey()))
                 .toList();
+    }
+
+    /** The server's resources that a restore from a snapshot is replacing. */
+    static Set<String> restoring(Resource server) throws HostException {
+        if (server instanceof Resource.SmbServer smb) {
+            return restoring(smb.shares(), List.of(), smb.mounts()).keySet();
+        }
+        if (server instanceof Resource.NfsServer nfs) {
+            return restoring(nfs.shares(), List.of(), nfs.mounts()).keySet();
+        }
+        Resource.IscsiServer iscsi = (Resource.IscsiServer) server;
+        return restoring(List.of(), iscsi.targets(), iscsi.mounts()).keySet();
+    }
+
+    private static Map<String, Reason> restoring(
+            List<Share> shares, List<IscsiTarget> targets, Map<String, String> mounts) throws HostException {
+        Map<String, Reason> found = new TreeMap<>();
+        for (Map.Entry<String, String> mount : mounts.entrySet()) {
+            found.putAll(new RestoreLog(Path.of(mount.getValue()))
+                    .offline(ResourceNames.paths(shares, targets, mount.getKey())));
+        }
+        return found;
+    }
+
+    /** @param withheld empty when a change of the server begins */
+    void onChanged(Resource server, Optional<Set<String>> withheld) {
+        running.put(file(server), new Running(server, withheld));
+    }
+
+    /** Adopts a server that an earlier agent started. */
+    void onFound(Resource server, Set<String> withheld) {
+        running.putIfAbsent(file(server), new Running(server, Optional.of(withheld)));
+    }
+
+    void forget(Resource server) {
+        running.remove(file(server));
+    }
+
+    /** Whether the servers of these resources leave out what is being restored, and nothing intact. If not, asks for a repair. */
+    boolean areCurrent(String group, List<String> resources) throws HostException {
+        for (String kind : resources.stream()
+                .map(name ->
+                        name.startsWith("smb:") ? "SmbServer" : name.startsWith("nfs:") ? "NfsServer" : "IscsiServer")
+                .distinct()
+                .toList()) {
+            Running now = running.get(directory.resolve(group + "." + kind));
+            if (now != null && now.withheld.isEmpty()) {
+                return false;
+            }
+            if (now == null
+                    || !now.withheld.orElseThrow().containsAll(restoring(now.server))
+                    || !faults(now.server).keySet().containsAll(now.withheld.orElseThrow())) {
+                repaired.accept(group);
+                return false;
+            }
+        }
+        return true;
     }
 }

@@ -4,6 +4,7 @@ import static sfo.protocol.model.ResourceNames.sharesWithout;
 import static sfo.protocol.model.ResourceNames.targetsWithout;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -40,6 +41,9 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
         if (!withheld.isEmpty()) {
             facts = facts.with("offline", String.join("\n", new TreeSet<>(withheld)));
         }
+        if (!withheld.containsAll(OfflineResources.restoring(resource))) {
+            return facts.with(CONTENT, "restoring");
+        }
         return broken.equals(withheld)
                 ? facts
                 : facts.with(CONTENT, broken.containsAll(withheld) ? "damaged" : "repaired");
@@ -49,7 +53,7 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
     @Override
     public boolean holds(R resource, Facts facts) {
         return switch (facts.get(CONTENT)) {
-            case "repaired" -> false;
+            case "repaired", "restoring" -> false;
             case "damaged" -> facts.get("running").equals("yes");
             default ->
                 inner.holds(without(resource, facts.get("offline").lines().collect(Collectors.toSet())), facts);
@@ -63,14 +67,25 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
 
     @Override
     public void apply(R resource, Call call) throws HostException {
-        if (!resource.isProof()) {
-            offline.withhold(resource, OfflineResources.faults(resource).keySet());
+        if (resource.isProof()) {
+            inner.apply(without(resource, withheld(resource)), call);
+            return;
         }
-        inner.apply(without(resource, withheld(resource)), call);
+        offline.onChanged(resource, Optional.empty());
+        try {
+            Set<String> broken = OfflineResources.faults(resource).keySet();
+            offline.withhold(resource, broken);
+            inner.apply(without(resource, broken), call);
+            offline.onChanged(resource, Optional.of(broken));
+        } catch (HostException | RuntimeException e) {
+            offline.forget(resource);
+            throw e;
+        }
     }
 
     @Override
     public void revert(R resource, Facts before, Call call) throws HostException {
+        offline.forget(resource);
         inner.revert(resource, before, call);
         if (!resource.isProof()) {
             offline.withhold(resource, before.get("offline").lines().collect(Collectors.toSet()));
@@ -80,6 +95,7 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
     @Override
     public void keep(R resource, Call call) throws HostException {
         inner.keep(without(resource, withheld(resource)), call);
+        offline.onFound(resource, withheld(resource));
     }
 
     private Set<String> withheld(R resource) throws HostException {

@@ -31,7 +31,7 @@ public record SnapshotImages(String group, Volume volume, Path folder, Source so
         void abandon(Call call) throws HostException;
     }
 
-    private Path file(String name) {
+    public Path file(String name) {
         return folder.resolve(group + "." + volume.name() + "@" + name);
     }
 
@@ -81,7 +81,7 @@ public record SnapshotImages(String group, Volume volume, Path folder, Source so
      * Requires free space for the whole volume, even for a clone: a backing file on the same file system needs room for
      * every later write.
      */
-    private void needRoom() throws HostException, IOException {
+    public void needRoom() throws HostException, IOException {
         long bytes = volume.bytes();
         long free = Files.getFileStore(folder).getUsableSpace();
         if (free < bytes + SplitBrainCopy.ROOM_LEFT) {

@@ -53,6 +53,8 @@ public enum Feature {
     CLIENT_DURABILITY,
     /** The agent accepts {@link ContinuousShares#OPTION}. */
     CONTINUOUS_SHARES,
+    /** The agent finishes an interrupted restore, and replicates manual snapshots. */
+    SNAPSHOT_COMMANDS,
     /** The agent accepts a LUN that {@linkplain Lun#needsImportSupport has the number 0 or another server's serial}. */
     IMPORTED_LUNS;
 

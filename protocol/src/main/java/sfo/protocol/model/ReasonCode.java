@@ -284,6 +284,27 @@ public enum ReasonCode {
             "The replica is new, partly resynchronised or failed",
             "Check `sfo cdp show`. Repair the fault, or bring the primary back to finish the resync",
             Weight.BLOCKS),
+    RESTORE_NO_ROOM(
+            Area.STORAGE,
+            "The volume has no room for the restored data, or to save what it replaces",
+            "Free up space. `--accept-loss` restores without saving",
+            Weight.BLOCKS),
+    SNAPSHOT_IN_USE(
+            Area.STORAGE,
+            "The snapshot is mounted, or a restore or a sync needs it",
+            "Unmount it, or wait",
+            Weight.BLOCKS),
+    SNAPSHOTS_UNKNOWN(
+            Area.STORAGE,
+            "A member that may have the snapshot does not answer",
+            "Start or upgrade its agent",
+            Weight.BLOCKS,
+            Weight.WARNS),
+    VOLUME_BUSY(
+            Area.STORAGE,
+            "A restore, a snapshot command, an auto-service or a unit is working on the volume",
+            "Wait, or stop what is named",
+            Weight.BLOCKS),
     MOUNT_BUSY(
             Area.STORAGE,
             "A local process or mount is using a volume that must be released",

@@ -3,6 +3,8 @@ package sfo.protocol.model;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** The names by which operators and reports refer to single resources of a group, such as {@code smb:docs}. */
 public final class ResourceNames {
@@ -52,5 +54,17 @@ public final class ResourceNames {
                         t.chapUser()))
                 .filter(target -> !target.luns().isEmpty())
                 .toList();
+    }
+
+    /** The paths of the shares and LUNs on a volume, by resource name. */
+    public static Map<String, String> paths(List<Share> shares, List<IscsiTarget> targets, String volume) {
+        Map<String, String> paths = new TreeMap<>();
+        shares.stream()
+                .filter(share -> share.volume().equals(volume))
+                .forEach(share -> paths.put(of(share), share.directory()));
+        targets.forEach(target -> target.luns().stream()
+                .filter(lun -> lun.volume().equals(volume))
+                .forEach(lun -> paths.put(of(target, lun), lun.path())));
+        return paths;
     }
 }

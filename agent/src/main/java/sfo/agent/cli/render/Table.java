@@ -40,7 +40,7 @@ public final class Table {
     }
 
     /** Adds a line below the last row that does not affect the columns. */
-    Table note(String text) {
+    public Table note(String text) {
         int last = rows.size() - 1;
         rows.set(last, new Row(rows.get(last).cells(), text));
         return this;

@@ -44,28 +44,33 @@ public final class CdpCommands extends CommandGroup {
         String name;
 
         final Found found() {
-            List<GroupDefinition> all =
-                    groups().stream().map(Views.GroupView::definition).toList();
-            List<String> there = all.stream()
-                    .flatMap(g -> g.volumes().stream().map(v -> g.name() + "/" + v.name()))
-                    .toList();
+            List<Views.GroupView> all = groups();
+            List<String> there = names(all);
             if (name != null) {
-                return find(name, all, there);
+                return find(name, all);
             }
             if (!session().console.canAsk()) {
                 throw new Session.Usage("VOLUME is missing: expected " + oneOf(there, "sfo cdp create"));
             }
-            return session().ask("volume", there.size() == 1 ? there.get(0) : "", text -> find(text, all, there));
+            return session().ask("volume", there.size() == 1 ? there.get(0) : "", text -> find(text, all));
         }
 
-        private static Found find(String text, List<GroupDefinition> all, List<String> there) {
+        private static List<String> names(List<Views.GroupView> all) {
+            return all.stream()
+                    .map(Views.GroupView::definition)
+                    .flatMap(g -> g.volumes().stream().map(v -> g.name() + "/" + v.name()))
+                    .toList();
+        }
+
+        static Found find(String text, List<Views.GroupView> all) {
             List<Found> fitting = all.stream()
+                    .map(Views.GroupView::definition)
                     .flatMap(g -> g.volumes().stream()
                             .filter(v -> text.equals(v.name()) || text.equals(g.name() + "/" + v.name()))
                             .map(v -> new Found(g, v.name())))
                     .toList();
             if (fitting.size() != 1) {
-                throw Invalid.notFound("volume", text, oneOf(there, "sfo cdp create"));
+                throw Invalid.notFound("volume", text, oneOf(names(all), "sfo cdp create"));
             }
             return fitting.get(0);
         }

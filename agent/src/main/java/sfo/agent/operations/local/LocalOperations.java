@@ -21,6 +21,7 @@ import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.SharedSettingsOperations;
+import sfo.agent.operations.SnapshotOperations;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.UnitOperations;
@@ -46,6 +47,7 @@ import sfo.agent.operations.local.service.LocalServices;
 import sfo.agent.operations.local.service.LocalUnits;
 import sfo.agent.operations.local.share.LocalShares;
 import sfo.agent.operations.local.share.LocalUsers;
+import sfo.agent.operations.local.snapshot.LocalSnapshots;
 import sfo.agent.operations.local.volume.LocalGrowth;
 import sfo.agent.operations.local.volume.LocalVolumes;
 import sfo.agent.runtime.AgentContext;
@@ -59,6 +61,7 @@ public record LocalOperations(
         MoveOperations moves,
         VolumeOperations volumes,
         GrowthOperations growth,
+        SnapshotOperations snapshots,
         PackageOperations packages,
         PeerOperations peers,
         TokenOperations tokens,
@@ -90,6 +93,7 @@ public record LocalOperations(
         LocalShares shares = new LocalShares(part, access);
         LocalServices services = new LocalServices(part, access, appliance);
         LocalBackups backups = new LocalBackups(agent, part, access, health, shares);
+        LocalPeers peers = new LocalPeers(access.self(), agent.settings().peers(), agent.helloClient());
         return new LocalOperations(
                 appliance,
                 new LocalGroups(part, access, new MemberChanges(access, volumes)),
@@ -97,8 +101,9 @@ public record LocalOperations(
                 new LocalMoves(agent, access),
                 volumes,
                 new LocalGrowth(part, access, volumes.replicas),
+                new LocalSnapshots(part, access, peers),
                 LocalPackages.of(agent.settings(), appliance),
-                new LocalPeers(access.self(), agent.settings().peers(), agent.helloClient()),
+                peers,
                 new LocalTokens(join),
                 new LocalCertificates(
                         agent.settings(),

@@ -49,7 +49,7 @@ public final class Mounts {
     }
 
     /** Parses only the lines that contain the text, because each device takes further system calls. */
-    private static List<Mount> listed(String text) throws HostException {
+    static List<Mount> listed(String text) throws HostException {
         List<Mount> mounts = new ArrayList<>();
         try {
             for (String line : ProcFs.mountInfo(Path.of("/proc/self")).lines().toList()) {

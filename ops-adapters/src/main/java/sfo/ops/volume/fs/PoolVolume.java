@@ -78,7 +78,7 @@ public final class PoolVolume implements SnapshotVolume {
                 "name,mountpoint,canmount",
                 root)) {
             String name = row[0];
-            if (name.equals(root) || row[2].equals("off")) {
+            if (name.equals(root) || row[2].equals("off") || SnapshotMounts.isClone(name)) {
                 continue;
             }
             Optional<String> mounted = mounts.stream()

@@ -30,9 +30,11 @@ record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops,
         List<Path> processes =
                 list("/proc", "[0-9]*").stream().filter(ignored.negate()).toList();
         MountTree tree = new MountTree(processes);
-        List<Entry> managed = managed(tree, Mounts.real(point));
+        Path real = Mounts.real(point);
+        List<Entry> managed = managed(tree, real);
         List<Entry> direct = tree.all()
                 .filter(mount -> managed.stream().anyMatch(mount::isPartOf))
+                .filter(mount -> !SnapshotMounts.isView(real, mount.point()))
                 .toList();
         List<Path> loops = loops(exec, direct, call);
         List<Entry> all = tree.all()

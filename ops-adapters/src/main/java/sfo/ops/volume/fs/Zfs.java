@@ -140,7 +140,9 @@ public final class Zfs {
                 "-o",
                 "name,mountpoint,mounted,canmount",
                 pool)) {
-            datasets.add(new Dataset(f[0], f[1], f[2].equals("yes"), f[3].equals("on")));
+            if (!SnapshotMounts.isClone(f[0])) {
+                datasets.add(new Dataset(f[0], f[1], f[2].equals("yes"), f[3].equals("on")));
+            }
         }
         return datasets;
     }
@@ -390,7 +392,9 @@ public final class Zfs {
     /** The full names of the snapshots of a dataset and its descendants, parents first. */
     public List<String> snapshots(String dataset, Call call) throws HostException {
         String all = need(call, "zfs", "list", "-H", "-r", "-t", "snapshot", "-o", "name", dataset);
-        return all.lines().filter(line -> line.contains("@")).toList();
+        return all.lines()
+                .filter(line -> line.contains("@") && !SnapshotMounts.isClone(line))
+                .toList();
     }
 
     /** Takes an atomic, durable snapshot of a dataset and its descendants. */
@@ -405,7 +409,7 @@ public final class Zfs {
         if (!name.contains("@")) {
             throw new IllegalArgumentException(name + " is not a snapshot");
         }
-        need(call, "zfs", "destroy", "-r", name);
+        needFree(call, "zfs", "destroy", "-r", name);
     }
 
     /** Sends a full or incremental snapshot. The received dataset is not mounted. */

@@ -21,6 +21,7 @@ import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.fs.ZfsFeatures;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.SnapshotName;
 
 /**
  * A ZFS dataset that is replicated by snapshots. The same dataset serves as the replica (read-only and unmounted) and
@@ -37,7 +38,7 @@ final class ZfsDataset extends SnapshotStore {
      */
     private static final String WRITTEN = "sfo:written";
 
-    static final String SNAPSHOT = "sfo-";
+    static final String SNAPSHOT = SnapshotName.RESERVED;
     private static final String KEPT = ".kept-";
     /** The errors of {@code zfs receive} when the replica has diverged from the stream's base. */
     private static final Pattern CHANGED = Pattern.compile("has been modified|does not match incremental source");

@@ -74,7 +74,7 @@ public final class PrerequisiteChecks {
     }
 
     /** Leaves out failed members, so that commands do not wait for them during an outage. */
-    private CompletionStage<List<Views.SurveyView>> surveyReachable(List<String> appliances) {
+    public CompletionStage<List<Views.SurveyView>> surveyReachable(List<String> appliances) {
         return reachable(appliances).thenCompose(access::survey);
     }
 

@@ -48,7 +48,7 @@ public final class LocalPeers implements PeerOperations {
                         error -> CompletableFuture.failedFuture(new IOException(HelloClient.describe(error), error)));
     }
 
-    private <R> CompletableFuture<R> post(String appliance, String path, Object request, Class<R> result) {
+    public <R> CompletableFuture<R> post(String appliance, String path, Object request, Class<R> result) {
         return peers.stream()
                 .filter(peer -> peer.appliance().equals(appliance))
                 .findFirst()

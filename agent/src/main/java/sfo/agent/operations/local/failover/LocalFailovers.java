@@ -19,6 +19,7 @@ import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.access.HealthChecks;
+import sfo.agent.operations.local.snapshot.LocalSnapshots;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.UndoRules;
@@ -161,26 +162,31 @@ public final class LocalFailovers implements FailoverOperations {
 
     private CompletionStage<Answer> historyOf(Optional<String> group) {
         return access.snapshots().thenCompose(all -> {
-            List<CompletableFuture<Views.SagaView>> sagas = new ArrayList<>();
-            actions.history(group).forEach(action -> sagas.add(CompletableFuture.completedFuture(action)));
+            List<CompletableFuture<List<Views.SagaView>>> sagas = new ArrayList<>();
+            sagas.add(CompletableFuture.completedFuture(actions.history(group)));
             for (GroupViews.Known s : all) {
                 String name = s.state().definition().map(GroupDefinition::name).orElse("");
                 if (group.isEmpty() || group.get().equals(name)) {
                     for (String saga : s.state().operations()) {
                         CompletableFuture<Views.SagaView> view = new CompletableFuture<>();
                         part.registry().tell(new Groups.ToMember(name, new GroupMember.ShowSaga(saga, view)));
-                        sagas.add(view);
+                        sagas.add(view.thenApply(List::of));
+                    }
+                    if (s.state().claim().appliance().equals(access.self())) {
+                        s.state().definition().stream()
+                                .flatMap(definition -> definition.volumes().stream())
+                                .forEach(volume -> sagas.add(LocalSnapshots.history(part.host(), name, volume.name())));
                     }
                 }
             }
             return CompletableFuture.allOf(sagas.toArray(CompletableFuture[]::new))
                     .orTimeout(LOOK.toMillis(), TimeUnit.MILLISECONDS)
-                    .thenApply(done -> Answer.done(
-                            sagas.size() == 1 ? "1 operation" : sagas.size() + " operations",
-                            sagas.stream()
-                                    .map(CompletableFuture::join)
-                                    .sorted((a, b) -> b.started().compareTo(a.started()))
-                                    .toList()));
+                    .thenApply(done -> sagas.stream()
+                            .flatMap(some -> some.join().stream())
+                            .sorted((a, b) -> b.started().compareTo(a.started()))
+                            .toList())
+                    .thenApply(views ->
+                            Answer.done(views.size() == 1 ? "1 operation" : views.size() + " operations", views));
         });
     }
 

@@ -1,0 +1,178 @@
+package sfo.agent.cli.volume;
+
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.Look;
+import sfo.agent.cli.command.Session;
+import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Table;
+import sfo.agent.operations.SnapshotOperations;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.SnapshotView;
+import sfo.protocol.control.Views;
+
+/** {@code sfo snapshot}. */
+@Command(
+        name = "snapshot",
+        description = "List, take, browse and restore snapshots of volumes.",
+        subcommands = {
+            SnapshotCommands.ListAll.class,
+            SnapshotCommands.Create.class,
+            SnapshotCommands.Mount.class,
+            SnapshotCommands.Unmount.class,
+            RestoreSnapshot.class,
+            SnapshotCommands.Abandon.class,
+            SnapshotCommands.Destroy.class
+        })
+public final class SnapshotCommands extends CommandGroup {
+    abstract static class OnVolume extends Subcommand {
+        @Parameters(index = "0", paramLabel = "[GROUP/]VOLUME", description = "The volume.")
+        String volumeName = "";
+
+        abstract Answer run(SnapshotOperations snapshots, String group, String volume);
+
+        @Override
+        protected final Answer run() {
+            CdpCommands.Found found = CdpCommands.OnVolume.find(volumeName, groups());
+            return run(operations().snapshots(), found.group().name(), found.volume());
+        }
+    }
+
+    abstract static class OnSnapshot extends OnVolume {
+        @Parameters(index = "1", paramLabel = "NAME", description = "The snapshot's name.")
+        String name = "";
+    }
+
+    @Command(
+            name = "list",
+            description = "List the manual and scheduled snapshots on all members, oldest first.",
+            footer = {"", "Example: sfo snapshot list g1/tank"})
+    static final class ListAll extends Look {
+        @Parameters(arity = "0..1", paramLabel = "GROUP[/VOLUME]", description = "Show only this group or volume.")
+        @Nullable
+        String only;
+
+        @Override
+        protected Answer run() {
+            List<CdpCommands.Found> volumes = only != null && definition(only).isEmpty()
+                    ? List.of(CdpCommands.OnVolume.find(only, groups()))
+                    : status(only).groups().stream()
+                            .map(Views.GroupView::definition)
+                            .flatMap(group ->
+                                    group.volumes().stream().map(volume -> new CdpCommands.Found(group, volume.name())))
+                            .toList();
+            List<SnapshotView> all = new ArrayList<>();
+            for (CdpCommands.Found found : volumes) {
+                SnapshotOperations.Listing listing =
+                        session().await(operations().snapshots().list(found.group(), found.volume()));
+                all.addAll(listing.snapshots());
+                listing.missing().forEach(why -> session().console.err("warning: " + why.text() + "\n"));
+            }
+            return Answer.done(
+                    all.isEmpty()
+                            ? "No snapshots were found. To take one, run: sfo snapshot create GROUP/VOLUME NAME"
+                            : "",
+                    all);
+        }
+
+        @Override
+        protected String render(Object body) {
+            List<SnapshotView> all =
+                    ((List<?>) body).stream().map(SnapshotView.class::cast).toList();
+            Table table = new Table("").row("VOLUME", "NAME", "TAKEN (UTC)", "ORIGIN", "ON");
+            for (SnapshotView view : all) {
+                table.row(
+                        view.group() + "/" + view.volume(),
+                        view.name(),
+                        DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm")
+                                .withZone(ZoneOffset.UTC)
+                                .format(view.takenAt()),
+                        view.origin(),
+                        view.appliance().orElse("volume"));
+                view.mountedAt().ifPresent(point -> table.note("mounted at " + point));
+            }
+            return all.isEmpty() ? "" : table.text(session().console.width());
+        }
+    }
+
+    @Command(
+            name = "create",
+            description = {
+                "Take a snapshot of a volume. It is kept until you destroy it.",
+                "On ext4 and XFS, it is an image of the whole volume on the active appliance."
+            },
+            footer = {"", "Example: sfo snapshot create g1/tank before-upgrade"})
+    static final class Create extends OnSnapshot {
+        @Override
+        Answer run(SnapshotOperations snapshots, String group, String volume) {
+            session().console.onDetach("sfo: detached; the snapshot continues. See: sfo snapshot list " + group);
+            return session().await(snapshots.create(group, volume, name, operator()));
+        }
+    }
+
+    @Command(
+            name = "mount",
+            description = {
+                "Mount a snapshot read-only on the active appliance, beside its volume.",
+                "A move unmounts it, and ends the processes that use it."
+            },
+            footer = {"", "Example: sfo snapshot mount g1/tank before-upgrade"})
+    static final class Mount extends OnSnapshot {
+        @Override
+        Answer run(SnapshotOperations snapshots, String group, String volume) {
+            return session().follow(progress -> snapshots.mount(group, volume, name, operator(), progress), steps());
+        }
+    }
+
+    @Command(
+            name = "unmount",
+            description = "Unmount a snapshot.",
+            footer = {"", "Example: sfo snapshot unmount g1/tank before-upgrade"})
+    static final class Unmount extends OnSnapshot {
+        @Override
+        Answer run(SnapshotOperations snapshots, String group, String volume) {
+            return session().await(snapshots.unmount(group, volume, name, operator()));
+        }
+    }
+
+    @Command(
+            name = "abandon",
+            description =
+                    "Give up a restore that can neither finish nor roll back, and serve the partly restored data.",
+            footer = {"", "Example: sfo snapshot abandon g1/tank"})
+    static final class Abandon extends OnVolume {
+        @Override
+        Answer run(SnapshotOperations snapshots, String group, String volume) {
+            return session()
+                            .confirmed(
+                                    "Serve " + group + "/" + volume
+                                            + " as it is? Files and LUNs may be a mix of old and new data.",
+                                    yes)
+                    ? session().await(snapshots.abandon(group, volume, operator()))
+                    : Session.unchanged();
+        }
+    }
+
+    @Command(
+            name = "destroy",
+            description = "Delete a snapshot.",
+            footer = {"", "Example: sfo snapshot destroy g1/tank before-upgrade"})
+    static final class Destroy extends OnSnapshot {
+        @Override
+        Answer run(SnapshotOperations snapshots, String group, String volume) {
+            return session()
+                            .confirmed(
+                                    "Destroy snapshot " + name + " of " + group + "/" + volume
+                                            + "? This cannot be undone.",
+                                    yes)
+                    ? session().await(snapshots.destroy(group, volume, name, operator()))
+                    : Session.unchanged();
+        }
+    }
+}

@@ -1,0 +1,179 @@
+package sfo.agent.rules.snapshot;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.agent.rules.readiness.Prerequisites;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.SnapshotRestore;
+import sfo.protocol.control.SnapshotView;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Lun;
+import sfo.protocol.model.Names;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.ResourceNames;
+import sfo.protocol.model.SnapshotName;
+
+/** Validates the arguments of snapshot commands. */
+public final class SnapshotRules {
+    private static final int LONGEST_NAME = 255;
+
+    private SnapshotRules() {}
+
+    /** The arguments of a restore, as the operator typed them. */
+    public record Arguments(
+            String snapshot, Optional<String> path, Optional<String> lun, Optional<String> to, boolean acceptLoss) {}
+
+    /** The stored name of a new snapshot. */
+    public static String newId(String name, List<SnapshotView> existing, Instant now) {
+        if (Names.name("snapshot", name).startsWith(SnapshotName.RESERVED)) {
+            throw new Invalid(
+                    "snapshot",
+                    name,
+                    "a name that does not begin with " + SnapshotName.RESERVED + ", which replication uses");
+        }
+        if (existing.stream().anyMatch(view -> view.name().equals(name))) {
+            throw Invalid.exists("snapshot", name, "a name that is not in use");
+        }
+        return new SnapshotName(name, SnapshotView.MANUAL, now).id();
+    }
+
+    /** The copies of the named snapshot. An image can be on several appliances. */
+    public static List<SnapshotView> named(String name, List<SnapshotView> existing) {
+        List<SnapshotView> copies = existing.stream()
+                .filter(view -> view.name().equals(name) || view.id().equals(name))
+                .toList();
+        List<String> ids = copies.stream().map(SnapshotView::id).distinct().toList();
+        if (ids.size() > 1) {
+            throw new Invalid("snapshot", name, "one of " + String.join(", ", ids) + ", which share that name");
+        }
+        return copies;
+    }
+
+    /** A sync needs its snapshot as the base of its next stream. */
+    public static Optional<Reason> neededBySync(GroupDefinition group, SnapshotView snapshot) {
+        return group.services().stream()
+                .filter(service -> service.kind() == AutoService.Kind.SYNC
+                        && service.volume().equals(snapshot.volume())
+                        && service.took(snapshot.id()).isPresent())
+                .findFirst()
+                .map(service -> ReasonCode.SNAPSHOT_IN_USE.blocks(
+                        "auto-service " + service.name() + " needs snapshot " + snapshot.name() + " for its next run",
+                        "leave it to the service, which replaces it at each run"));
+    }
+
+    /** An older member would serve half-restored data after a failover, and drop manual snapshots from a replica. */
+    public static List<Reason> olderMembers(List<Views.SurveyView> members) {
+        return members.stream()
+                .filter(survey -> !survey.supports(Feature.SNAPSHOT_COMMANDS))
+                .map(survey -> ReasonCode.UPGRADE_NEEDED.blocks(
+                        "the agent on " + survey.appliance() + " is an older release without snapshot commands",
+                        "upgrade the agent on " + survey.appliance()))
+                .toList();
+    }
+
+    /** Any member may have to finish a restore. */
+    public static List<Reason> againstRestore(List<Views.SurveyView> members) {
+        return Stream.concat(
+                        olderMembers(members).stream(),
+                        members.stream()
+                                .flatMap(survey -> Prerequisites.missing(
+                                        survey,
+                                        plugin -> plugin.name().equals(AutoService.COPYING),
+                                        Reason.Weight.BLOCKS)
+                                        .stream()))
+                .toList();
+    }
+
+    public static SnapshotRestore request(
+            GroupDefinition group,
+            SnapshotView snapshot,
+            Arguments typed,
+            String mountPoint,
+            Claim claim,
+            Requests.Operator by) {
+        Map<String, String> resources =
+                new TreeMap<>(ResourceNames.paths(group.shares(), group.targets(), snapshot.volume()));
+        resources.replaceAll((name, place) -> normalized(place));
+        Map<String, Long> lunBytes = group.targets().stream()
+                .flatMap(target -> target.luns().stream())
+                .filter(lun -> lun.volume().equals(snapshot.volume()))
+                .collect(Collectors.toMap(lun -> normalized(lun.path()), Lun::bytes, Math::max));
+        String path = typed.lun()
+                .map(lun -> lunPath(lun, resources))
+                .or(() -> typed.path().map(text -> path("--path", text, mountPoint)))
+                .orElse("/");
+        String to = typed.to().map(text -> path("--to", text, mountPoint)).orElse(path);
+        if (typed.to().isPresent() && to.equals(path)) {
+            throw new Invalid(
+                    "--to",
+                    typed.to().get(),
+                    "another path than the one to restore; to restore in place, leave out --to");
+        }
+        return new SnapshotRestore(
+                group.name(),
+                snapshot.volume(),
+                snapshot.id(),
+                path,
+                to,
+                resources,
+                lunBytes,
+                group.units(),
+                typed.acceptLoss(),
+                claim,
+                by);
+    }
+
+    private static String lunPath(String lun, Map<String, String> resources) {
+        List<String> luns = resources.keySet().stream()
+                .filter(name -> name.startsWith("lun:"))
+                .map(name -> name.substring("lun:".length()))
+                .toList();
+        return Optional.ofNullable(resources.get("lun:" + lun))
+                .orElseThrow(() -> Invalid.notFound(
+                        "LUN",
+                        lun,
+                        luns.isEmpty()
+                                ? "TARGET/N, but this volume has no LUNs"
+                                : "one of " + String.join(", ", luns)));
+    }
+
+    /** Accepts a path from the volume's root, or an absolute one below its mount point. */
+    static String path(String option, String text, String mountPoint) {
+        String relative = (text + "/").startsWith(mountPoint + "/") ? "." + text.substring(mountPoint.length()) : text;
+        List<String> names = List.of(normalized(relative).substring(1).split("/"));
+        if (relative.isEmpty()
+                || relative.startsWith("/")
+                || names.contains("..")
+                || text.contains("\0")
+                || names.stream().anyMatch(name -> name.getBytes(StandardCharsets.UTF_8).length > LONGEST_NAME)) {
+            throw new Invalid(
+                    option,
+                    text,
+                    "a path within the volume, without '..', such as data/report.odt or " + mountPoint
+                            + "/data/report.odt");
+        }
+        if (SnapshotRestore.INTERNAL.contains(names.get(0)) || names.contains(".sfo")) {
+            throw new Invalid(
+                    option, text, "a path to your own data; this one belongs to the agent or the file system");
+        }
+        return normalized(relative);
+    }
+
+    private static String normalized(String path) {
+        return Stream.of(path.split("/"))
+                .filter(name -> !name.isEmpty() && !name.equals("."))
+                .collect(Collectors.joining("/", "/", ""));
+    }
+}

@@ -1,0 +1,67 @@
+package sfo.ops.api;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.SnapshotRestore;
+import sfo.protocol.control.SnapshotView;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.SnapshotRequest;
+
+/** The snapshots on one host. Methods block. They name a snapshot by its {@link SnapshotView#id}. */
+public interface VolumeSnapshots {
+    /** A refusal that has a reason code. Nothing was changed. */
+    final class Refused extends HostException {
+        private static final long serialVersionUID = 1L;
+        private final transient Reason reason;
+
+        public Refused(Reason reason) {
+            super(reason.text() + "; " + reason.mend());
+            this.reason = reason;
+        }
+
+        public Reason reason() {
+            return reason;
+        }
+    }
+
+    /** Reads an image on another appliance. */
+    @FunctionalInterface
+    interface RemoteImage {
+        SnapshotRequest.Chunk read(long offset) throws HostException;
+    }
+
+    /** This host's images, and the snapshots on the volume if it is mounted here. Oldest first. */
+    List<SnapshotView> list(String group, Volume volume, Call call) throws HostException;
+
+    void create(String group, String volume, String id) throws HostException;
+
+    /** Refused while the snapshot is mounted, or a restore needs it. */
+    void destroy(String group, String volume, String id) throws HostException;
+
+    /** Mounts the snapshot read-only until the volume is released, and returns where. */
+    Path mount(String group, String volume, String id) throws HostException;
+
+    void unmount(String group, String volume, String id) throws HostException;
+
+    SnapshotRequest.Chunk readImage(String group, String volume, String id, long offset) throws HostException;
+
+    /** Copies an image to this host. */
+    void fetchImage(String group, String volume, String id, RemoteImage image) throws HostException;
+
+    /** Runs the checks of {@link #restore}, and changes no data. */
+    SnapshotRestore.Preview preview(SnapshotRestore request) throws HostException;
+
+    /** Runs a restore, or continues the same one. After an interruption, the host that serves the volume finishes it. */
+    Answer restore(SnapshotRestore request, Consumer<Progress> progress) throws HostException;
+
+    /** Ends an unfinished restore, and serves the data as it is. Returns false if there is none. */
+    boolean abandon(String group, String volume) throws HostException;
+
+    /** The restores of a volume; empty unless it is mounted here. */
+    List<Views.SagaView> history(String group, String volume) throws HostException;
+}

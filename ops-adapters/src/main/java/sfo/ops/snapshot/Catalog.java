@@ -1,0 +1,190 @@
+package sfo.ops.snapshot;
+
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.autoservice.Place;
+import sfo.ops.autoservice.SnapServices;
+import sfo.ops.autoservice.Snapshots;
+import sfo.ops.snapshot.files.Cancellation;
+import sfo.ops.snapshot.files.Tree;
+import sfo.ops.volume.SnapshotImages;
+import sfo.ops.volume.fs.SnapshotMounts;
+import sfo.protocol.control.SnapshotView;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.SnapshotName;
+
+/**
+ * The snapshots of one volume on this host. Where snapshots are images, a restore saves the files that it replaces on the
+ * volume instead, so that the survivor of a failover has them. They count as a snapshot too.
+ */
+record Catalog(Place place, SnapshotAccess access, String group, String volume) {
+    private static final String SAVED = ".sfo/replaced";
+
+    Path root() throws HostException {
+        return place.root(group, volume);
+    }
+
+    boolean isServed() throws HostException {
+        return access.root(group, volume).isPresent();
+    }
+
+    RestoreLog log() throws HostException {
+        return new RestoreLog(root());
+    }
+
+    Snapshots store() throws HostException {
+        return place.anySnapshots(group, volume)
+                .orElseThrow(() -> new HostException("volume " + group + "/" + volume
+                        + " has no snapshots; they need btrfs, ZFS, the built-in mirror or managed DRBD"));
+    }
+
+    SnapshotImages images() throws HostException {
+        if (store() instanceof SnapshotImages images) {
+            return images;
+        }
+        throw new HostException("the snapshots of volume " + group + "/" + volume + " are not images");
+    }
+
+    boolean hasImages() throws HostException {
+        return store() instanceof SnapshotImages;
+    }
+
+    boolean isSavedFiles(String id) throws HostException {
+        return hasImages()
+                && SnapshotName.parse(id)
+                        .filter(name -> name.kind().equals(SnapshotView.RESTORE))
+                        .isPresent();
+    }
+
+    Tree savedFiles(String id) throws HostException {
+        return new Tree(root().resolve(SAVED).resolve(id).resolve("files"));
+    }
+
+    Tree savedAbsences(String id) throws HostException {
+        return new Tree(savedFiles(id).root().resolveSibling("absent"));
+    }
+
+    List<String> ids(Call call) throws IOException, HostException {
+        List<String> ids = new ArrayList<>();
+        Optional<? extends Snapshots> store = place.anySnapshots(group, volume);
+        for (String id :
+                store.isPresent() && (isServed() || hasImages()) ? store.get().names(call) : List.<String>of()) {
+            if (access.isSnapshot(store.orElseThrow(), id)) {
+                ids.add(id);
+            }
+        }
+        if (store.isPresent() && isServed() && Files.isDirectory(root().resolve(SAVED))) {
+            try (DirectoryStream<Path> saved = Files.newDirectoryStream(root().resolve(SAVED), "*Z")) {
+                saved.forEach(each -> ids.add(each.getFileName().toString()));
+            }
+        }
+        return ids;
+    }
+
+    void require(String id, Call call) throws IOException, HostException {
+        if (!ids(call).contains(id)) {
+            throw new HostException("snapshot " + SnapshotName.shown(id) + " is not on this appliance");
+        }
+    }
+
+    SnapshotView view(String id, String self, Call call) throws IOException, HostException {
+        Optional<SnapshotName> name = SnapshotName.parse(id);
+        Optional<String> service = name.filter(parts -> parts.kind().isEmpty()).map(SnapshotName::label);
+        String origin = service.isEmpty()
+                ? name.map(SnapshotName::kind).orElse(SnapshotView.OTHER)
+                : isSync(service.get()) ? SnapshotView.SYNC : SnapshotView.SCHEDULED;
+
+        return new SnapshotView(
+                group,
+                volume,
+                SnapshotName.shown(id),
+                takenAt(id, call),
+                origin,
+                service,
+                hasImages() && !isSavedFiles(id) ? Optional.of(self) : Optional.empty(),
+                isMounted(id) ? Optional.of(point(id).toString()) : Optional.empty(),
+                id);
+    }
+
+    Instant takenAt(String id, Call call) throws IOException, HostException {
+        Optional<SnapshotName> name = SnapshotName.parse(id);
+        return name.isPresent()
+                ? name.get().takenAt()
+                : hasImages()
+                        ? Files.getLastModifiedTime(images().file(id)).toInstant()
+                        : access.takenAt(store(), root(), id, call);
+    }
+
+    private boolean isSync(String service) throws IOException, HostException {
+        if (hasImages()) {
+            return false;
+        }
+        Path kind = root().resolve(SnapServices.kindFile(service));
+        return Files.exists(kind) && Files.readString(kind).equals(AutoService.Kind.SYNC.name());
+    }
+
+    Path point(String id) throws HostException {
+        return SnapshotMounts.point(root(), SnapshotName.shown(id));
+    }
+
+    boolean isMounted(String id) throws HostException {
+        return isServed() && access.isMounted(point(id));
+    }
+
+    void mount(String id, Path point, Call call) throws IOException, HostException {
+        require(id, call);
+        try {
+            if (isSavedFiles(id)) {
+                access.bind(savedFiles(id).root(), point, call);
+            } else {
+                access.mount(store(), root(), id, point, call);
+            }
+        } catch (HostException e) {
+            access.unmount(point, call);
+            access.cleanUp(store(), root(), call);
+            throw e;
+        }
+    }
+
+    /** Why the snapshot must not be removed. */
+    Optional<Reason> use(String id) throws HostException {
+        String name = SnapshotName.shown(id);
+        if (isMounted(id)) {
+            return Optional.of(ReasonCode.SNAPSHOT_IN_USE.blocks(
+                    "snapshot " + name + " is mounted at " + point(id),
+                    "run: sfo snapshot unmount " + group + "/" + volume + " " + name));
+        }
+        return !isServed()
+                ? Optional.empty()
+                : log().unfinished()
+                        .filter(state -> state.request().snapshot().equals(id)
+                                || state.undo().equals(Optional.of(id)))
+                        .map(state -> ReasonCode.SNAPSHOT_IN_USE.blocks(
+                                "an unfinished restore needs snapshot " + name, state.remedy()));
+    }
+
+    /** Does nothing if there is no such snapshot. */
+    void remove(String id, Cancellation cancellation, Call call) throws IOException, HostException {
+        if (!ids(call).contains(id)) {
+            return;
+        }
+        if (isSavedFiles(id)) {
+            // Half of the files must never pass for the snapshot.
+            Path doomed = root().resolve(SAVED).resolve("removing");
+            Tree.delete(doomed, cancellation);
+            Tree.delete(Files.move(doomed.resolveSibling(id), doomed), cancellation);
+        } else {
+            store().remove(id, call);
+        }
+    }
+}

@@ -1,0 +1,333 @@
+package sfo.ops.snapshot;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.TakenAway;
+import sfo.ops.api.VolumeSnapshots;
+import sfo.ops.autoservice.Place;
+import sfo.ops.autoservice.VolumeGuard;
+import sfo.ops.exec.DaemonThreads;
+import sfo.ops.exec.Exec;
+import sfo.ops.faults.Faults;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.SnapshotRestore;
+import sfo.protocol.control.SnapshotView;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.SnapshotName;
+import sfo.protocol.model.Volume;
+import sfo.protocol.peer.SnapshotRequest;
+import sfo.protocol.plan.Resource;
+
+/** The entry point of this package. It runs one job at a time on each volume. */
+public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
+    private static final Logger LOG = LoggerFactory.getLogger(HostSnapshots.class);
+    private static final Duration WAIT = Duration.ofSeconds(10);
+    private static final ExecutorService RECOVERY = DaemonThreads.pool("snapshot-recovery");
+
+    private final String self;
+    private final Exec exec;
+    private final Place place;
+    private final SnapshotAccess access;
+    private final Path scratch;
+    private final Optional<Faults> faults;
+    private final Map<Catalog, VolumeLock> locks = new ConcurrentHashMap<>();
+    /** The volumes that were cleaned up since they were mounted, or since the agent started. */
+    private final Set<Catalog> clean = ConcurrentHashMap.newKeySet();
+
+    private final Set<Catalog> recovering = ConcurrentHashMap.newKeySet();
+
+    /** @param scratch a directory for lists of files */
+    public HostSnapshots(
+            String self, Exec exec, Place place, SnapshotAccess access, Path scratch, Optional<Faults> faults) {
+        this.self = self;
+        this.exec = exec;
+        this.place = place;
+        this.access = access;
+        this.scratch = scratch;
+        this.faults = faults;
+    }
+
+    private Catalog catalog(String group, String volume) {
+        return new Catalog(place, access, group, volume);
+    }
+
+    private Path scratch(Catalog catalog) {
+        return scratch.resolve(catalog.group() + "@" + catalog.volume());
+    }
+
+    private VolumeLock lock(Catalog catalog) {
+        return locks.computeIfAbsent(catalog, any -> new VolumeLock(exec, "snapshot " + scratch(catalog)));
+    }
+
+    private <T> T locked(Catalog catalog, String what, VolumeLock.Job<T> job) throws HostException {
+        return lock(catalog).run(what, WAIT, call -> {
+            cleanUp(catalog, call);
+            return job.run(call);
+        });
+    }
+
+    private void cleanUp(Catalog catalog, Call call) throws IOException, HostException {
+        if (!clean.contains(catalog)
+                && catalog.isServed()
+                && place.anySnapshots(catalog.group(), catalog.volume()).isPresent()) {
+            if (Files.exists(catalog.point(RestoreSteps.LIVE))) {
+                exec.endOrphans(call.tag(), call);
+                RestoreSteps.removeViews(catalog, call);
+            }
+            catalog.store().endTaking(SnapshotName::isRequested, call);
+            access.cleanUp(catalog.store(), catalog.root(), call);
+        }
+        clean.add(catalog);
+    }
+
+    private RestoreSaga saga(Catalog catalog, Consumer<Progress> progress, Call call) {
+        return new RestoreSaga(catalog, exec, scratch(catalog), faults, lock(catalog), progress, call);
+    }
+
+    /** Ties restores and mounted snapshots to the adapter that mounts their volume. Returns other adapters unchanged. */
+    public <R extends Resource> Adapter<R> around(Adapter<R> adapter) {
+        Class<?> kind = adapter.kind();
+        return kind == Resource.MountedVolume.class || kind == Resource.ImportedPool.class
+                ? new WithSnapshots<>(adapter, this)
+                : adapter;
+    }
+
+    /** Continues an unfinished restore in the background. */
+    void onServed(String group, String volume) {
+        Catalog catalog = catalog(group, volume);
+        if (recovering.add(catalog)) {
+            RECOVERY.execute(() -> {
+                try {
+                    if (!clean.contains(catalog) || catalog.log().unfinished().isPresent()) {
+                        locked(
+                                catalog,
+                                "an interrupted restore",
+                                call -> catalog.log().unfinished().map(saga(catalog, news -> {}, call)::finish));
+                    }
+                } catch (Refused | TakenAway busy) {
+                    LOG.debug("Volume {}/{} is checked for a restore at its next inspection", group, volume, busy);
+                } catch (HostException e) {
+                    LOG.warn("Cannot check volume {}/{} for an unfinished restore: {}", group, volume, e.getMessage());
+                } finally {
+                    recovering.remove(catalog);
+                }
+            });
+        }
+    }
+
+    /** Ends all use of the volume's snapshots, and then unmounts it. */
+    void release(String group, String volume, Call call, Work<?> unmount) throws HostException {
+        Catalog catalog = catalog(group, volume);
+        try {
+            try {
+                lock(catalog).close(call);
+                if (catalog.isServed()) {
+                    access.evict(catalog.root(), call);
+                }
+            } catch (IOException | HostException e) {
+                // The unmount decides whether the volume can be released.
+                LOG.warn("Cannot release the snapshots of volume {}/{}: {}", group, volume, e.toString());
+            }
+            unmount.run();
+        } finally {
+            clean.remove(catalog);
+            lock(catalog).open();
+        }
+    }
+
+    @Override
+    public <T> T exclusively(String group, AutoService service, Call call, Work<T> work) throws HostException {
+        Catalog catalog = catalog(group, service.volume());
+        return lock(catalog)
+                .run(
+                        "auto-service " + service.name() + " (to end it, run: sfo auto disable " + group + " "
+                                + service.name() + ")",
+                        call.left(),
+                        own -> {
+                            requireNoRestore(catalog);
+                            return work.run();
+                        });
+    }
+
+    @Override
+    public boolean isInUse(String group, String volume, String snapshot) throws HostException {
+        return catalog(group, volume).use(snapshot).isPresent();
+    }
+
+    private static void requireNoRestore(Catalog catalog) throws HostException {
+        Optional<RestoreState> state = catalog.isServed() ? catalog.log().unfinished() : Optional.empty();
+        if (state.isPresent()) {
+            throw new Refused(ReasonCode.VOLUME_BUSY.blocks(
+                    "the restore of " + state.get().subject() + " is unfinished",
+                    state.get().remedy()));
+        }
+    }
+
+    @Override
+    public List<SnapshotView> list(String group, Volume volume, Call call) throws HostException {
+        Catalog catalog = catalog(group, volume.name());
+        List<SnapshotView> views = new ArrayList<>();
+        try {
+            for (String id : catalog.ids(call)) {
+                // Replication's own snapshots are not the operator's to use.
+                if (volume.dataset().isEmpty() || !id.startsWith(SnapshotName.RESERVED)) {
+                    views.add(catalog.view(id, self, call));
+                }
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot list the snapshots of volume " + volume.name() + ": " + e, e);
+        }
+        views.sort(Comparator.comparing(SnapshotView::takenAt));
+        return views;
+    }
+
+    @Override
+    public void create(String group, String volume, String id) throws HostException {
+        Catalog catalog = catalog(group, volume);
+        locked(catalog, "taking a snapshot", call -> {
+            requireNoRestore(catalog);
+            String name = SnapshotName.shown(id);
+            if (catalog.ids(call).stream().map(SnapshotName::shown).anyMatch(name::equals)) {
+                throw Invalid.exists("snapshot", name, "a name that is not in use");
+            }
+            catalog.store().take(id, call);
+            return id;
+        });
+    }
+
+    @Override
+    public void destroy(String group, String volume, String id) throws HostException {
+        Catalog catalog = catalog(group, volume);
+        locked(catalog, "destroying a snapshot", call -> {
+            Optional<Reason> use = catalog.use(id);
+            if (use.isPresent()) {
+                throw new Refused(use.get());
+            }
+            catalog.remove(id, lock(catalog), call);
+            return id;
+        });
+    }
+
+    @Override
+    public Path mount(String group, String volume, String id) throws HostException {
+        Catalog catalog = catalog(group, volume);
+        return locked(catalog, "mounting a snapshot", call -> {
+            if (!catalog.isMounted(id)) {
+                catalog.mount(id, catalog.point(id), call);
+            }
+            return catalog.point(id);
+        });
+    }
+
+    @Override
+    public void unmount(String group, String volume, String id) throws HostException {
+        Catalog catalog = catalog(group, volume);
+        locked(catalog, "unmounting a snapshot", call -> {
+            access.unmount(catalog.point(id), call);
+            return id;
+        });
+    }
+
+    @Override
+    public SnapshotRequest.Chunk readImage(String group, String volume, String id, long offset) throws HostException {
+        Catalog catalog = catalog(group, volume);
+        try {
+            catalog.require(id, Call.within(WAIT));
+            return ImageTransfer.read(catalog.images().file(id), offset);
+        } catch (IOException e) {
+            throw new HostException("cannot read snapshot " + id + ": " + e, e);
+        }
+    }
+
+    @Override
+    public void fetchImage(String group, String volume, String id, RemoteImage image) throws HostException {
+        Catalog catalog = catalog(group, volume);
+        locked(catalog, "copying an image", call -> {
+            if (!catalog.ids(call).contains(id)) {
+                ImageTransfer.fetch(catalog.images(), id, image, lock(catalog));
+            }
+            return id;
+        });
+    }
+
+    /** The unfinished restore, if the request repeats it. */
+    private static Optional<RestoreState> repeated(Catalog catalog, SnapshotRestore request) throws HostException {
+        Optional<RestoreState> same = catalog.log()
+                .unfinished()
+                .filter(state -> state.request().snapshot().equals(request.snapshot())
+                        && state.request().path().equals(request.path())
+                        && state.request().to().equals(request.to()));
+        if (same.isEmpty()) {
+            requireNoRestore(catalog);
+        }
+        return same;
+    }
+
+    @Override
+    public SnapshotRestore.Preview preview(SnapshotRestore request) throws HostException {
+        Catalog catalog = catalog(request.group(), request.volume());
+        return locked(catalog, "comparing a snapshot", call -> {
+            Optional<RestoreState> same = repeated(catalog, request);
+            return same.isPresent()
+                    ? same.get().plan()
+                    : saga(catalog, news -> {}, call)
+                            .steps(request, detail -> {})
+                            .preview();
+        });
+    }
+
+    @Override
+    public Answer restore(SnapshotRestore request, Consumer<Progress> progress) throws HostException {
+        Catalog catalog = catalog(request.group(), request.volume());
+        return locked(catalog, "a restore", call -> {
+            Optional<RestoreState> same = repeated(catalog, request);
+            RestoreSaga saga = saga(catalog, progress, call);
+            return same.isPresent() ? saga.finish(same.get()) : saga.begin(request);
+        });
+    }
+
+    @Override
+    public boolean abandon(String group, String volume) throws HostException {
+        Catalog catalog = catalog(group, volume);
+        return locked(catalog, "abandoning a restore", call -> {
+            Optional<RestoreState> state = catalog.log().unfinished();
+            if (state.isPresent()) {
+                saga(catalog, news -> {}, call).abandon(state.get());
+            }
+            return state.isPresent();
+        });
+    }
+
+    @Override
+    public List<Views.SagaView> history(String group, String volume) throws HostException {
+        Catalog catalog = catalog(group, volume);
+        try {
+            return catalog.isServed()
+                    ? catalog.log().all().stream().map(RestoreState::view).toList()
+                    : List.of();
+        } catch (IOException e) {
+            throw new HostException("cannot read the restores of volume " + volume + ": " + e, e);
+        }
+    }
+}

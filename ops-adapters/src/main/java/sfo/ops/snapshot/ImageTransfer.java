@@ -1,0 +1,58 @@
+package sfo.ops.snapshot;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Base64;
+import sfo.ops.api.HostException;
+import sfo.ops.api.VolumeSnapshots;
+import sfo.ops.exec.Durable;
+import sfo.ops.snapshot.files.Cancellation;
+import sfo.ops.snapshot.files.SparseFile;
+import sfo.ops.volume.SnapshotImages;
+import sfo.ops.volume.SplitBrainCopy;
+import sfo.protocol.peer.SnapshotRequest;
+
+/** Both ends of copying an image between appliances. Holes are not sent. */
+final class ImageTransfer {
+    private static final int CHUNK = 512 << 10;
+
+    private ImageTransfer() {}
+
+    static SnapshotRequest.Chunk read(Path image, long offset) throws IOException {
+        try (SparseFile file = SparseFile.reading(image)) {
+            long start = Math.min(file.nextData(offset), file.size());
+            byte[] data = file.read(start, (int) Math.min(CHUNK, file.size() - start));
+            return Arrays.equals(data, new byte[data.length])
+                    ? new SnapshotRequest.Chunk(start + data.length, "", file.size())
+                    : new SnapshotRequest.Chunk(start, Base64.getEncoder().encodeToString(data), file.size());
+        }
+    }
+
+    static void fetch(SnapshotImages images, String id, VolumeSnapshots.RemoteImage remote, Cancellation cancellation)
+            throws IOException, HostException {
+        Path unfinished = images.file(id + SplitBrainCopy.UNFINISHED);
+        Files.createDirectories(images.folder());
+        Files.deleteIfExists(unfinished);
+        images.needRoom();
+        try (SparseFile file = SparseFile.writing(unfinished)) {
+            long offset = 0;
+            SnapshotRequest.Chunk chunk;
+            do {
+                cancellation.check();
+                chunk = remote.read(offset);
+                byte[] data = Base64.getDecoder().decode(chunk.data());
+                file.write(chunk.offset(), ByteBuffer.wrap(data));
+                offset = chunk.offset() + data.length;
+            } while (offset < chunk.size());
+            file.resize(chunk.size());
+            Durable.sync(unfinished);
+            Files.move(unfinished, images.file(id));
+            Durable.sync(images.folder());
+        } finally {
+            Files.deleteIfExists(unfinished);
+        }
+    }
+}

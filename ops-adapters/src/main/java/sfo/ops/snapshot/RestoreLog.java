@@ -1,0 +1,111 @@
+package sfo.ops.snapshot;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.ops.snapshot.files.Tree;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+
+/** The write-ahead log of a volume's unfinished restore, and the history of its earlier ones. */
+public record RestoreLog(Path root) {
+    private Path current() {
+        return root.resolve(".sfo/snapshot-restore.json");
+    }
+
+    private Path ended() {
+        return root.resolve(".sfo/snapshot-restores");
+    }
+
+    /** Ignores a restore that has ended, even if a backup of {@code .sfo} brings its log back. */
+    Optional<RestoreState> unfinished() throws HostException {
+        return !Files.exists(current())
+                ? Optional.empty()
+                : read(current()).filter(state -> !Files.exists(ended().resolve(state.id() + ".json")));
+    }
+
+    /** The resources that must not be served, given their paths within the volume. */
+    public Map<String, Reason> offline(Map<String, String> resources) throws HostException {
+        Map<String, Reason> offline = new TreeMap<>();
+        unfinished()
+                .filter(state -> state.plan().replaces())
+                .ifPresent(state -> concerned(resources, state.request().to())
+                        .forEach(name -> offline.put(
+                                name,
+                                ReasonCode.RESOURCE_OFFLINE
+                                        .warns(
+                                                name + " is offline during the restore of " + state.subject()
+                                                        + (state.error().isEmpty() ? "" : ": " + state.error()),
+                                                state.remedy())
+                                        .about(name))));
+        return offline;
+    }
+
+    /** The resources through which clients reach files at or below the path. */
+    List<String> concerned(Map<String, String> resources, String path) {
+        return resources.entrySet().stream()
+                .filter(resource -> places(resource.getValue())
+                        .anyMatch(
+                                place -> place.startsWith(path) || Path.of(path).startsWith(place)))
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
+    }
+
+    /** A resource's path, and where the symbolic links in it lead. */
+    Stream<Path> places(String path) {
+        Path named = Tree.TOP.resolve(path).normalize();
+        try {
+            return Stream.of(
+                    named,
+                    Tree.TOP.resolve(root.toRealPath()
+                            .relativize(new Tree(root).at(named).toRealPath())));
+        } catch (IOException missing) {
+            return Stream.of(named);
+        }
+    }
+
+    void write(RestoreState state) throws IOException {
+        if (state.hasEnded()) {
+            Durable.write(ended().resolve(state.id() + ".json"), Json.bytes(state));
+            Durable.delete(current());
+        } else {
+            Durable.write(current(), Json.bytes(state));
+        }
+    }
+
+    List<RestoreState> all() throws IOException, HostException {
+        Map<String, RestoreState> all = new HashMap<>();
+        unfinished().ifPresent(state -> all.put(state.id(), state));
+        if (Files.isDirectory(ended())) {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(ended(), "*.json")) {
+                for (Path file : files) {
+                    read(file).ifPresent(state -> all.put(state.id(), state));
+                }
+            }
+        }
+        return List.copyOf(all.values());
+    }
+
+    private static Optional<RestoreState> read(Path file) throws HostException {
+        try {
+            return Optional.of(Json.read(Files.readString(file), RestoreState.class));
+        } catch (NoSuchFileException ended) {
+            return Optional.empty();
+        } catch (IOException | UncheckedIOException e) {
+            throw new HostException("cannot read " + file + ": " + e.getMessage() + "; if it is damaged, remove it", e);
+        }
+    }
+}

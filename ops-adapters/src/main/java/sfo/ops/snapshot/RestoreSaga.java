@@ -1,0 +1,223 @@
+package sfo.ops.snapshot;
+
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.faults.Faults;
+import sfo.ops.snapshot.files.Cancellation;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.SnapshotRestore;
+import sfo.protocol.control.SnapshotView;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.SnapshotName;
+import sfo.protocol.plan.Phase;
+
+/** Runs a restore from its stored state until it ends or cannot continue. Each intent is on the volume before its step runs. */
+record RestoreSaga(
+        Catalog catalog,
+        Exec exec,
+        Path scratch,
+        Optional<Faults> faults,
+        Cancellation cancellation,
+        Consumer<Progress> progress,
+        Call call) {
+    private static final Logger LOG = LoggerFactory.getLogger(RestoreSaga.class);
+    private static final Duration SERVERS = Duration.ofSeconds(90);
+
+    RestoreSteps steps(SnapshotRestore request, Consumer<String> detail) {
+        return new RestoreSteps(
+                catalog, request, exec, scratch, cancellation, new Call(call.tag(), call.deadlineNanos(), detail));
+    }
+
+    Answer begin(SnapshotRestore request) throws IOException, HostException {
+        SnapshotRestore.Preview plan = steps(request, detail -> {}).preview();
+        Set<String> taken = catalog.ids(call).stream().map(SnapshotName::shown).collect(Collectors.toSet());
+        String label = Stream.iterate(catalog.log().all().size() + 1, number -> number + 1)
+                .map(number -> "before-restore-" + number)
+                .filter(name -> !taken.contains(name))
+                .findFirst()
+                .orElseThrow();
+        Instant now = Instant.now();
+        RestoreState state = RestoreState.begin(
+                request,
+                plan,
+                Optional.of(new SnapshotName(label, SnapshotView.RESTORE, now).id())
+                        .filter(any -> plan.saves()),
+                now);
+        catalog.log().write(state);
+        return finish(state);
+    }
+
+    Answer finish(RestoreState from) {
+        RestoreState state = from;
+        try {
+            flush();
+            while (!state.hasEnded()) {
+                RestoreState next = step(state);
+                store(next);
+                if (next.stage() == state.stage()) {
+                    return Answer.of(
+                            ExitCode.NEEDS_ATTENTION,
+                            "the restore of " + next.subject() + " cannot continue: " + next.error() + "; "
+                                    + next.remedy());
+                }
+                state = next;
+            }
+            LOG.info(
+                    "The restore of {} for {} has ended: {} {}",
+                    state.subject(),
+                    state.request().by().user(),
+                    state.stage(),
+                    state.error());
+            serveAgain(state);
+            return answer(state);
+        } catch (IOException | HostException e) {
+            LOG.warn("The restore of {} was interrupted: {}", state.subject(), e.toString());
+            return Answer.of(
+                    ExitCode.NEEDS_ATTENTION,
+                    "the restore was interrupted: " + e.getMessage()
+                            + ". The active appliance completes it or rolls it back; to see which, run: sfo history "
+                            + catalog.group());
+        }
+    }
+
+    void abandon(RestoreState state) throws IOException, HostException {
+        store(state.then(
+                RestoreState.Stage.ABANDONED,
+                new Views.StepView("abandon", Phase.STORAGE, "Abandon the restore", "done", 0, ""),
+                Instant.now()));
+        serveAgain(state);
+    }
+
+    private void store(RestoreState state) throws IOException, HostException {
+        cancellation.check();
+        catalog.log().write(state);
+        flush();
+    }
+
+    private void flush() throws HostException {
+        catalog.access().flush(catalog.group(), catalog.volume(), call);
+    }
+
+    private RestoreState step(RestoreState state) throws HostException {
+        String title = title(state);
+        long began = System.nanoTime();
+        Consumer<String> running = detail ->
+                progress.accept(new Progress(state.id(), state.stepId(), title, "running", millisSince(began), detail));
+        running.accept("");
+        Faults.Act<String> act = () -> perform(state, steps(state.request(), running));
+        String error;
+        try {
+            error = faults.isPresent()
+                    ? faults.get().around("restore-" + state.stepId(), Faults.APPLY, call, act)
+                    : act.run();
+        } catch (HostException e) {
+            error = String.valueOf(e.getMessage());
+        }
+        cancellation.check();
+        var step = new Views.StepView(
+                state.stepId(), Phase.STORAGE, title, error.isEmpty() ? "done" : "failed", millisSince(began), error);
+        progress.accept(new Progress(state.id(), step.id(), title, step.state(), step.millis(), error));
+        return state.then(error.isEmpty() ? state.afterSuccess() : state.afterFailure(), step, Instant.now());
+    }
+
+    /** Returns the error of a file operation; empty after success. */
+    private String perform(RestoreState state, RestoreSteps steps) throws HostException {
+        try {
+            switch (state.stage()) {
+                case STOP -> awaitServers(state);
+                case SAVE -> steps.save(state.undo().orElseThrow());
+                case COPY -> {
+                    if (state.plan().replaces()) {
+                        steps.replace(state.request().snapshot());
+                    } else {
+                        steps.stage();
+                    }
+                }
+                case PLACE -> steps.unstage(true);
+                case ROLL_BACK -> steps.replace(state.undo().orElseThrow());
+                case DISCARD -> {
+                    if (state.undo().isPresent()) {
+                        catalog.remove(state.undo().get(), cancellation, call);
+                    }
+                    steps.unstage(false);
+                }
+                case DONE, UNDONE, ABANDONED -> throw new IllegalStateException("the restore has ended");
+            }
+            flush();
+            return "";
+        } catch (IOException | DirectoryIteratorException e) {
+            return e.toString();
+        }
+    }
+
+    private static String title(RestoreState state) {
+        return switch (state.stage()) {
+            case STOP ->
+                state.plan().stops().isEmpty()
+                        ? "Check that no share or LUN is affected"
+                        : "Stop " + String.join(", ", state.plan().stops());
+            case SAVE ->
+                "Save the current data as " + SnapshotName.shown(state.undo().orElseThrow());
+            case COPY ->
+                "Copy from snapshot " + SnapshotName.shown(state.request().snapshot());
+            case PLACE -> "Create " + state.request().to().substring(1);
+            case ROLL_BACK -> "Put the saved data back";
+            case DISCARD -> "Remove temporary copies";
+            case DONE, UNDONE, ABANDONED -> throw new IllegalStateException("the restore has ended");
+        };
+    }
+
+    private void awaitServers(RestoreState state) throws HostException {
+        catalog.access().awaitServers(catalog.group(), state.plan().stops(), cancellation, call.atMost(SERVERS));
+    }
+
+    private void serveAgain(RestoreState state) throws HostException {
+        if (!state.plan().stops().isEmpty()) {
+            long began = System.nanoTime();
+            awaitServers(state);
+            progress.accept(new Progress(
+                    state.id(),
+                    "start",
+                    "Start " + String.join(", ", state.plan().stops()),
+                    "done",
+                    millisSince(began),
+                    ""));
+        }
+    }
+
+    private static long millisSince(long nanos) {
+        return Duration.ofNanos(System.nanoTime() - nanos).toMillis();
+    }
+
+    private Answer answer(RestoreState state) throws HostException {
+        if (state.stage() != RestoreState.Stage.DONE) {
+            return Answer.of(ExitCode.ROLLED_BACK, "the restore failed and was rolled back: " + state.error())
+                    .with(new SnapshotRestore.Result(state.plan(), Optional.empty(), state.view()));
+        }
+        String undo = state.undoCommand()
+                .map(command -> "To undo this, run: " + command)
+                .orElse(
+                        state.plan().replaces()
+                                ? "The replaced data was not saved."
+                                : "Nothing was replaced. To undo this, delete " + catalog.root()
+                                        + state.request().to());
+        return Answer.done(
+                "Restored " + state.subject() + ". " + undo,
+                new SnapshotRestore.Result(state.plan(), state.undoCommand(), state.view()));
+    }
+}

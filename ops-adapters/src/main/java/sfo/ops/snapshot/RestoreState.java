@@ -1,0 +1,156 @@
+package sfo.ops.snapshot;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.protocol.control.SnapshotRestore;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.ShellWord;
+import sfo.protocol.model.SnapshotName;
+
+/**
+ * The stored state of a restore.
+ *
+ * @param stage what is to be done next, or the outcome
+ * @param undo the snapshot that holds, or will hold, what is replaced
+ * @param error why the restore is being rolled back, or cannot continue
+ */
+record RestoreState(
+        String id,
+        SnapshotRestore request,
+        SnapshotRestore.Preview plan,
+        Optional<String> undo,
+        Stage stage,
+        List<Views.StepView> steps,
+        String error,
+        Instant started,
+        Instant updated) {
+    enum Stage {
+        STOP,
+        SAVE,
+        COPY,
+        /** Gives a copy that replaces nothing its name. */
+        PLACE,
+        /** Puts back what was saved. */
+        ROLL_BACK,
+        /** Removes the remains of a restore that has changed nothing. */
+        DISCARD,
+        DONE,
+        UNDONE,
+        ABANDONED
+    }
+
+    static RestoreState begin(
+            SnapshotRestore request, SnapshotRestore.Preview plan, Optional<String> undo, Instant now) {
+        return new RestoreState(
+                UUID.randomUUID().toString(),
+                request,
+                plan,
+                undo,
+                plan.replaces() ? Stage.STOP : Stage.COPY,
+                List.of(),
+                "",
+                now,
+                now);
+    }
+
+    boolean hasEnded() {
+        return stage == Stage.DONE || stage == Stage.UNDONE || stage == Stage.ABANDONED;
+    }
+
+    Stage afterSuccess() {
+        return switch (stage) {
+            case STOP -> undo.isPresent() ? Stage.SAVE : Stage.COPY;
+            case SAVE -> Stage.COPY;
+            case COPY -> plan.replaces() ? Stage.DONE : Stage.PLACE;
+            case PLACE -> Stage.DONE;
+            case ROLL_BACK -> Stage.DISCARD;
+            case DISCARD -> Stage.UNDONE;
+            case DONE, UNDONE, ABANDONED -> stage;
+        };
+    }
+
+    /** The same stage if there is no way back, so that it must be tried again. */
+    Stage afterFailure() {
+        return switch (stage) {
+            case STOP, SAVE, PLACE -> Stage.DISCARD;
+            case COPY -> !plan.replaces() ? Stage.DISCARD : undo.isPresent() ? Stage.ROLL_BACK : stage;
+            case DISCARD -> Stage.UNDONE;
+            case ROLL_BACK, DONE, UNDONE, ABANDONED -> stage;
+        };
+    }
+
+    /** The step's outcome replaces that of an earlier attempt. */
+    RestoreState then(Stage next, Views.StepView step, Instant now) {
+        List<Views.StepView> all = Stream.concat(
+                        steps.stream().filter(other -> !other.id().equals(step.id())), Stream.of(step))
+                .toList();
+        String errors = all.stream()
+                .map(Views.StepView::detail)
+                .filter(text -> !text.isEmpty())
+                .collect(Collectors.joining("; "));
+        return new RestoreState(id, request, plan, undo, next, all, errors, started, now);
+    }
+
+    String subject() {
+        return request.group() + "/" + request.volume() + (request.path().equals("/") ? "" : request.path())
+                + " from snapshot " + SnapshotName.shown(request.snapshot())
+                + (request.to().equals(request.path())
+                        ? ""
+                        : " to " + request.to().substring(1));
+    }
+
+    Optional<String> undoCommand() {
+        return undo.map(saved -> command(saved, request.to()));
+    }
+
+    private String command(String snapshot, String path) {
+        return "sfo snapshot restore " + request.group() + "/" + request.volume() + " " + SnapshotName.shown(snapshot)
+                + (path.equals("/") ? "" : " --path " + ShellWord.of(path.substring(1)));
+    }
+
+    String remedy() {
+        return error.isEmpty()
+                ? "wait for the restore; to see its steps, run: sfo history " + request.group() + " -v"
+                : "correct the cause, then run: " + command(request.snapshot(), request.path())
+                        + "; or, to serve the partly restored data, run: sfo snapshot abandon " + request.group() + "/"
+                        + request.volume();
+    }
+
+    Views.SagaView view() {
+        boolean stalled = steps.stream().anyMatch(step -> step.id().equals(stepId()));
+        String state =
+                hasEnded() ? stage.name() : stalled ? "NEEDS_ATTENTION" : error.isEmpty() ? "RUNNING" : "ROLLING_BACK";
+        String reason = Stream.of(
+                        request.by().reason(),
+                        subject(),
+                        error,
+                        undoCommand()
+                                .filter(any -> stage == Stage.DONE)
+                                .map(command -> "to undo, run: " + command)
+                                .orElse(""))
+                .filter(part -> !part.isEmpty())
+                .collect(Collectors.joining("; "));
+        return new Views.SagaView(
+                id,
+                request.group(),
+                "snapshot-restore",
+                request.claim(),
+                state,
+                request.by().user(),
+                reason,
+                started,
+                Optional.of(updated).filter(any -> hasEnded()),
+                steps,
+                Optional.empty(),
+                stalled ? List.of(remedy()) : List.of());
+    }
+
+    String stepId() {
+        return stage.name().toLowerCase(Locale.ROOT).replace("_", "");
+    }
+}

@@ -1,0 +1,310 @@
+package sfo.ops.snapshot;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.VolumeSnapshots;
+import sfo.ops.exec.Exec;
+import sfo.ops.snapshot.files.Cancellation;
+import sfo.ops.snapshot.files.Changes;
+import sfo.ops.snapshot.files.Hints;
+import sfo.ops.snapshot.files.Selection;
+import sfo.ops.snapshot.files.SparseFile;
+import sfo.ops.snapshot.files.Tree;
+import sfo.ops.snapshot.files.TreeCopy;
+import sfo.ops.volume.fs.BtrfsVolume;
+import sfo.ops.volume.fs.SnapshotMounts;
+import sfo.protocol.control.SnapshotRestore;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.SnapshotName;
+
+/** The work of a restore on the files. Each step can be repeated after an interruption, also on another appliance. */
+record RestoreSteps(
+        Catalog catalog, SnapshotRestore request, Exec exec, Path scratch, Cancellation cancellation, Call call) {
+    static final String LIVE = SnapshotMounts.LIVE;
+    static final String SOURCE = ".source";
+
+    /** For the log and the file system's own records. */
+    private static final long RESERVE = 1L << 20;
+
+    private interface Work<T> {
+        T on(Tree source, Tree live) throws IOException, HostException;
+    }
+
+    private <T> T withViews(String snapshot, Work<T> work) throws IOException, HostException {
+        Path source = catalog.point(SOURCE);
+        Path live = catalog.point(LIVE);
+        removeViews(catalog, call);
+        try {
+            Tree.createPrivateDirectory(scratch);
+            catalog.access().confine(catalog.root(), live, call);
+            catalog.mount(snapshot, source, call);
+            return work.on(new Tree(source.toRealPath()), new Tree(live.toRealPath()));
+        } finally {
+            removeViews(catalog, call);
+            Tree.delete(scratch, () -> {});
+        }
+    }
+
+    static void removeViews(Catalog catalog, Call call) throws IOException, HostException {
+        catalog.access().unmount(catalog.point(SOURCE), call);
+        catalog.access().unmount(catalog.point(LIVE), call);
+    }
+
+    private Path path() {
+        return Path.of(request.path());
+    }
+
+    private Path to() {
+        return Path.of(request.to());
+    }
+
+    private TreeCopy copier() {
+        return new TreeCopy(exec, catalog.place().keepsOwners(), call);
+    }
+
+    private Set<Path> resources(String prefix) throws HostException {
+        RestoreLog log = catalog.log();
+        return request.resources().entrySet().stream()
+                .filter(resource -> resource.getKey().startsWith(prefix))
+                .flatMap(resource -> log.places(resource.getValue()))
+                .collect(Collectors.toSet());
+    }
+
+    SnapshotRestore.Preview preview() throws IOException, HostException {
+        return withViews(request.snapshot(), (source, live) -> {
+            requirePaths(source, live);
+            // The server may still have the file of a deleted LUN open.
+            boolean replaces =
+                    live.find(to()).exists() || resources("lun:").stream().anyMatch(lun -> lun.startsWith(to()));
+            if (replaces && !path().equals(to())) {
+                throw Invalid.exists("--to", request.to().substring(1), "a path that does not exist yet");
+            }
+            if (replaces) {
+                UnitUsers.requireNone(request, new Tree(catalog.root().toRealPath()).at(to()));
+            }
+            Changes changes =
+                    replaces ? inPlace(request.snapshot(), source, live) : toStaging(source, scratch.resolve("empty"));
+            List<String> kept = Stream.concat(
+                            changes.kept().stream(),
+                            foreignMounts(source).stream().filter(mount -> mount.startsWith(path())))
+                    .map(each -> each.toString().substring(1))
+                    .sorted()
+                    .toList();
+            return new SnapshotRestore.Preview(
+                    changes.written(),
+                    changes.deleted(),
+                    replaces ? catalog.log().concerned(request.resources(), request.to()) : List.of(),
+                    kept,
+                    replaces,
+                    hasRoomToSave(changes, live, replaces));
+        });
+    }
+
+    private void requirePaths(Tree source, Tree live) throws IOException, HostException {
+        String shown = request.path().substring(1);
+        if (!source.find(path()).exists()) {
+            String advice = source.find(Path.of("/data", shown)).exists()
+                    ? "; did you mean data/" + shown + "?"
+                    : "; to browse it, run: sfo snapshot mount " + request.group() + "/" + request.volume() + " "
+                            + SnapshotName.shown(request.snapshot());
+            throw Invalid.notFound(
+                    "path",
+                    shown,
+                    "a path in the snapshot, from the volume's root and not through a symbolic link" + advice);
+        }
+        Optional<Path> obstacle = live.obstacle(to());
+        if (obstacle.isPresent()) {
+            throw new Invalid(
+                    "path",
+                    request.to().substring(1),
+                    "a path through directories, but "
+                            + obstacle.get().toString().substring(1)
+                            + " is now a file or a symbolic link; restore that path, or use --to");
+        }
+        Set<Path> writable = catalog.access().mountsBelow(live.root());
+        for (Path mount : foreignMounts(source)) {
+            if (path().startsWith(mount) || (to().startsWith(mount) && !writable.contains(mount))) {
+                throw new Invalid(
+                        "path",
+                        request.to().substring(1),
+                        "a path outside " + mount.toString().substring(1)
+                                + ", where a file system is mounted that the snapshot does not include");
+            }
+        }
+    }
+
+    private Set<Path> foreignMounts(Tree source) throws HostException {
+        Set<Path> mounts = new HashSet<>(catalog.access().mountsBelow(catalog.root()));
+        mounts.removeAll(catalog.access().mountsBelow(source.root()));
+        mounts.removeIf(mount -> mount.toString().contains("/.zfs/"));
+        return mounts;
+    }
+
+    private boolean hasRoomToSave(Changes changes, Tree live, boolean replaces) throws IOException, HostException {
+        long free = live.at(nearestDirectory(live, to())).toFile().getUsableSpace();
+        long toSave =
+                RESERVE + (catalog.hasImages() ? changes.replacedBytes() + changes.growth() : changes.writtenBytes());
+        String grow = "free up space, or enlarge the volume";
+        if (free < changes.growth()) {
+            throw noRoom("the restored data", changes.growth(), free, grow);
+        }
+        if (replaces && free < toSave && !request.acceptLoss()) {
+            throw noRoom(
+                    "saving what the restore replaces",
+                    toSave,
+                    free,
+                    grow + "; to restore without a way to undo it, add --accept-loss");
+        }
+        return replaces && free >= toSave;
+    }
+
+    private HostException noRoom(String what, long needed, long free, String remedy) {
+        return new VolumeSnapshots.Refused(ReasonCode.RESTORE_NO_ROOM.blocks(
+                what + " needs " + ((needed >> 20) + 1) + " MiB on volume " + request.volume() + ", and " + (free >> 20)
+                        + " MiB are free",
+                remedy));
+    }
+
+    private static Path nearestDirectory(Tree tree, Path path) throws IOException {
+        return path.equals(Tree.TOP) || tree.find(path).isDirectory()
+                ? path
+                : nearestDirectory(tree, Tree.parent(path));
+    }
+
+    private Set<Path> internal() throws HostException {
+        Set<Path> internal =
+                SnapshotRestore.INTERNAL.stream().map(Tree.TOP::resolve).collect(Collectors.toCollection(HashSet::new));
+        catalog.access().mountsBelow(catalog.root()).forEach(mount -> internal.add(mount.resolve(".zfs")));
+        // A nested subvolume or dataset has the links to its own LUNs.
+        resources("lun:").forEach(lun -> Tree.ancestors(lun).forEach(above -> internal.add(above.resolve(".sfo"))));
+        return internal;
+    }
+
+    private Changes inPlace(String snapshot, Tree source, Tree live) throws IOException, HostException {
+        Set<Path> excluded = internal();
+        excluded.addAll(foreignMounts(source));
+        return find(new Selection(
+                source,
+                catalog.takenAt(snapshot, call),
+                catalog.isSavedFiles(snapshot) ? Optional.of(catalog.savedAbsences(snapshot)) : Optional.empty(),
+                live,
+                path(),
+                excluded,
+                resources(""),
+                resources("lun:"),
+                catalog.store() instanceof BtrfsVolume,
+                catalog.access().hints(catalog.store(), catalog.root(), snapshot, cancellation, call)));
+    }
+
+    private Changes toStaging(Tree source, Path staging) throws IOException, HostException {
+        return find(new Selection(
+                source,
+                Instant.EPOCH,
+                Optional.empty(),
+                new Tree(staging),
+                path(),
+                internal(),
+                Set.of(),
+                Set.of(),
+                catalog.store() instanceof BtrfsVolume,
+                Hints.NONE));
+    }
+
+    private Changes find(Selection selection) throws IOException, HostException {
+        return Changes.find(selection, scratch.resolve("changes"), cancellation);
+    }
+
+    void save(String undo) throws IOException, HostException {
+        catalog.remove(undo, cancellation, call);
+        if (!catalog.hasImages()) {
+            catalog.store().take(undo, call);
+            return;
+        }
+        withViews(request.snapshot(), (source, live) -> {
+            copier().save(
+                            inPlace(request.snapshot(), source, live),
+                            catalog.savedFiles(undo),
+                            catalog.savedAbsences(undo));
+            return undo;
+        });
+    }
+
+    /** Makes the destination equal to a snapshot. */
+    void replace(String snapshot) throws IOException, HostException {
+        withViews(snapshot, (source, live) -> {
+            copier().apply(inPlace(snapshot, source, live));
+            for (Map.Entry<String, Long> lun : request.lunBytes().entrySet()) {
+                Path file = Path.of(lun.getKey());
+                // The LUN has grown since the snapshot.
+                if (file.startsWith(path())
+                        && live.find(file).isFile()
+                        && live.find(file).size() < lun.getValue()) {
+                    try (SparseFile open = SparseFile.writing(live.at(file))) {
+                        open.resize(lun.getValue());
+                    }
+                }
+            }
+            return snapshot;
+        });
+    }
+
+    /** A directory that clients cannot enter, in the subvolume or dataset of the destination. */
+    private Path staging(Tree live) throws IOException {
+        Path top = nearestDirectory(live, Tree.parent(to()));
+        Object device = Files.getAttribute(live.at(top), "unix:dev");
+        while (!top.equals(Tree.TOP) && device.equals(Files.getAttribute(live.at(Tree.parent(top)), "unix:dev"))) {
+            top = Tree.parent(top);
+        }
+        return live.at(top).resolve(".sfo/restoring");
+    }
+
+    /** Copies data that replaces nothing out of the clients' sight. */
+    void stage() throws IOException, HostException {
+        withViews(request.snapshot(), (source, live) -> {
+            Path staging = staging(live);
+            Tree.delete(staging, cancellation);
+            Tree.createPrivateDirectory(staging);
+            copier().apply(toStaging(source, staging));
+            copier().createParents(source, live, to());
+            return staging;
+        });
+    }
+
+    /** Removes the staged copy, after giving it its name if {@code place}. */
+    void unstage(boolean place) throws IOException, HostException {
+        removeViews(catalog, call);
+        try {
+            catalog.access().confine(catalog.root(), catalog.point(LIVE), call);
+            Tree live = new Tree(catalog.point(LIVE).toRealPath());
+            Tree staging = new Tree(staging(live));
+            if (place && staging.find(path()).exists()) {
+                exec.need(
+                        call,
+                        "mv",
+                        "--no-clobber",
+                        "--no-target-directory",
+                        staging.at(path()).toString(),
+                        live.at(to()).toString());
+                if (staging.find(path()).exists()) {
+                    throw new HostException(
+                            "a client has created " + request.to().substring(1) + " meanwhile");
+                }
+            }
+            Tree.delete(staging.root(), cancellation);
+        } finally {
+            removeViews(catalog, call);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package sfo.ops.snapshot;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.autoservice.Snapshots;
+import sfo.ops.snapshot.files.Cancellation;
+import sfo.ops.snapshot.files.Hints;
+
+/** What differs between a real host and an embedded one. {@code root} is where a volume's files are. */
+public interface SnapshotAccess {
+    /** Empty unless the volume is mounted here. */
+    Optional<Path> root(String group, String volume) throws HostException;
+
+    /** Whether this entry of {@link Snapshots#names} is a snapshot, and not a mere directory. */
+    default boolean isSnapshot(Snapshots store, String id) throws IOException {
+        return true;
+    }
+
+    /** The time of a snapshot whose name does not tell it. */
+    Instant takenAt(Snapshots store, Path root, String id, Call call) throws IOException, HostException;
+
+    void mount(Snapshots store, Path root, String id, Path point, Call call) throws IOException, HostException;
+
+    /** Shows a directory read-only. */
+    void bind(Path directory, Path point, Call call) throws IOException, HostException;
+
+    /** Shows the volume so that no symbolic link is followed. */
+    void confine(Path root, Path point, Call call) throws IOException, HostException;
+
+    boolean isMounted(Path point) throws HostException;
+
+    void unmount(Path point, Call call) throws IOException, HostException;
+
+    /** Removes all views of the volume, even if they are in use. */
+    void evict(Path root, Call call) throws IOException, HostException;
+
+    /** Removes what a crash has left in the file system. */
+    default void cleanUp(Snapshots store, Path root, Call call) throws HostException {}
+
+    /** The mounts below a directory, as paths within it. */
+    default Set<Path> mountsBelow(Path directory) throws HostException {
+        return Set.of();
+    }
+
+    default Hints hints(Snapshots store, Path root, String id, Cancellation cancellation, Call call) {
+        return Hints.NONE;
+    }
+
+    /** Makes the changes to the volume durable, also on a synchronous replica. */
+    void flush(String group, String volume, Call call) throws HostException;
+
+    /** Returns when the servers of these resources have taken note of the volume's {@link RestoreLog}. */
+    default void awaitServers(String group, List<String> resources, Cancellation cancellation, Call call)
+            throws HostException {}
+}

@@ -1,0 +1,81 @@
+package sfo.ops.snapshot;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.TakenAway;
+import sfo.ops.api.VolumeSnapshots;
+import sfo.ops.exec.Exec;
+import sfo.ops.snapshot.files.Cancellation;
+import sfo.protocol.model.ReasonCode;
+
+/** Lets one job at a time work on a volume's snapshots, and ends that job when the volume is released. */
+final class VolumeLock implements Cancellation {
+    private static final Duration LONGEST_JOB = Duration.ofDays(7);
+    /** A job on a hung disk cannot end, and must not keep the group from leaving. */
+    private static final Duration LONGEST_CANCEL = Duration.ofSeconds(5);
+
+    interface Job<T> {
+        T run(Call call) throws IOException, HostException;
+    }
+
+    private final ReentrantLock lock = new ReentrantLock(true);
+    private final Exec exec;
+    private final String tag;
+    private volatile String holder = "";
+    private volatile boolean closed;
+    private volatile boolean cancelled;
+
+    VolumeLock(Exec exec, String tag) {
+        this.exec = exec;
+        this.tag = tag;
+    }
+
+    <T> T run(String what, Duration wait, Job<T> job) throws HostException {
+        try {
+            if (!lock.tryLock(wait.toMillis(), TimeUnit.MILLISECONDS)) {
+                throw new VolumeSnapshots.Refused(ReasonCode.VOLUME_BUSY.blocks(
+                        "the volume is busy with " + holder, "try again when that has ended"));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new HostException("the agent is stopping", e);
+        }
+        try {
+            holder = what;
+            cancelled = false;
+            check();
+            return job.run(Call.of(tag, LONGEST_JOB));
+        } catch (IOException e) {
+            throw new HostException(what + " failed: " + e, e);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public void check() throws TakenAway {
+        if (closed || cancelled) {
+            throw new TakenAway("this appliance is releasing the volume");
+        }
+    }
+
+    /** Ends the running job, and refuses others until {@link #open}. */
+    void close(Call call) throws HostException {
+        closed = true;
+        cancelled = true;
+        Call patience = call.atMost(LONGEST_CANCEL);
+        while (lock.isLocked() && !patience.left().isZero()) {
+            exec.endOrphans(tag, patience);
+            LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
+        }
+    }
+
+    void open() {
+        closed = false;
+    }
+}

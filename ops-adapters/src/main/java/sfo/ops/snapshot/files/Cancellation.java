@@ -1,0 +1,10 @@
+package sfo.ops.snapshot.files;
+
+import sfo.ops.api.HostException;
+
+/** Lets long work end when its volume is released. */
+@FunctionalInterface
+public interface Cancellation {
+    /** @throws HostException if the work must end */
+    void check() throws HostException;
+}

@@ -1,0 +1,297 @@
+package sfo.ops.snapshot.files;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import sfo.ops.api.HostException;
+
+/** The differences within a {@link Selection}. They are listed in a file, each directory before its content. */
+public final class Changes {
+    private static final int BLOCK = 4096;
+    private static final int LINK_BUCKETS = 1 << 24;
+    /** The inode of the empty directory that a btrfs snapshot has in place of a nested subvolume. */
+    private static final long PLACEHOLDER = 2;
+
+    /** @param linked whether the entry must be created anew, to get the source's hard links */
+    record Change(Path path, boolean inSource, boolean inTarget, boolean linked) {}
+
+    interface Visitor {
+        void visit(Change change) throws IOException, HostException;
+    }
+
+    final Selection selection;
+    final Path list;
+    final Cancellation cancellation;
+
+    /** The changed inodes that have several links. A collision only copies a file needlessly. */
+    private final BitSet linked;
+
+    private final Set<Path> kept = new TreeSet<>();
+    /** The directories being visited that have no listed change yet. */
+    private final List<Path> unlisted = new ArrayList<>();
+
+    private final DataOutputStream out;
+    private Optional<Map<Path, Set<Path>>> hinted = Optional.empty();
+    private long entries;
+    private long written;
+    private long deleted;
+    private long sourceBytes;
+    private long targetBytes;
+    private long writtenBytes;
+
+    private Changes(Selection selection, Path list, DataOutputStream out, BitSet linked, Cancellation cancellation) {
+        this.selection = selection;
+        this.list = list;
+        this.out = out;
+        this.linked = linked;
+        this.cancellation = cancellation;
+    }
+
+    /** @param list a scratch file */
+    public static Changes find(Selection selection, Path list, Cancellation cancellation)
+            throws IOException, HostException {
+        BitSet linked = new BitSet();
+        Changes first = scan(selection, list, linked, cancellation);
+        // The other links to a changed file can be anywhere.
+        return linked.isEmpty() ? first : scan(selection, list, linked, cancellation);
+    }
+
+    private static Changes scan(Selection selection, Path list, BitSet linked, Cancellation cancellation)
+            throws IOException, HostException {
+        try (var out = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(list)))) {
+            Changes changes = new Changes(selection, list, out, linked, cancellation);
+            Inode wanted = selection.source().find(selection.scope());
+            Inode found = selection.target().find(selection.scope());
+            if (linked.isEmpty() && wanted.isDirectory() && found.isDirectory()) {
+                changes.hinted = changes.hintsByDirectory();
+            }
+            changes.visit(selection.scope(), wanted, found, changes.hinted.isPresent());
+            return changes;
+        } catch (DirectoryIteratorException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private Optional<Map<Path, Set<Path>>> hintsByDirectory() throws IOException, HostException {
+        for (Path above : Tree.ancestors(selection.scope())) {
+            if (selection.source().find(above).number()
+                    != selection.target().find(above).number()) {
+                return Optional.empty();
+            }
+        }
+        Optional<Set<Path>> paths = selection.hints().paths();
+        if (paths.isEmpty()) {
+            return Optional.empty();
+        }
+        Set<Path> all = new HashSet<>(selection.luns());
+        for (Path path : paths.get()) {
+            if (selection.excluded().stream().noneMatch(path::startsWith)
+                    && all.add(path)
+                    && (selection.source().find(path).isLinked()
+                            || selection.target().find(path).isLinked())) {
+                return Optional.empty();
+            }
+        }
+        Map<Path, Set<Path>> children = new HashMap<>();
+        for (Path path : all) {
+            for (Path child = path; !child.equals(Tree.TOP); child = Tree.parent(child)) {
+                children.computeIfAbsent(Tree.parent(child), any -> new HashSet<>())
+                        .add(child);
+            }
+        }
+        return Optional.of(children);
+    }
+
+    /** @param unmoved whether the hints cover this path, because none of its ancestors was replaced */
+    private void visit(Path path, Inode wanted, Inode found, boolean unmoved) throws IOException, HostException {
+        cancellation.check();
+        if (selection.excluded().contains(path) || (!wanted.exists() && !found.exists())) {
+            return;
+        }
+        boolean lun = selection.luns().contains(path);
+        boolean lacking = lun ? !wanted.isFile() : found.exists() && !wanted.isDirectory();
+        if ((lacking && selection.required().contains(path))
+                || (selection.clones() && wanted.number() == PLACEHOLDER)) {
+            kept.add(path);
+        } else if (wanted.isDirectory() && found.isDirectory()) {
+            unlisted.add(path);
+            if (!selection.isUnchanged(wanted, found)) {
+                listDirectories();
+            }
+            visitChildren(path, wanted, found, unmoved && wanted.number() == found.number());
+            unlisted.remove(path);
+        } else if (found.isDirectory()
+                && Stream.concat(selection.required().stream(), selection.excluded().stream())
+                        .anyMatch(below -> below.startsWith(path))) {
+            kept.add(path);
+        } else if (!selection.isUnchanged(wanted, found) || (!lun && wanted.isLinked() && linked.get(bucket(wanted)))) {
+            add(path, wanted, found, !lun && needsLinks(path, wanted, found));
+            visitChildren(path, wanted, found, false);
+        }
+    }
+
+    /** A file that is restored alone stays linked to its other names. */
+    private boolean needsLinks(Path path, Inode wanted, Inode found) {
+        boolean same = !found.exists()
+                || selection.absent().isPresent()
+                || (wanted.number() == found.number() && wanted.links() == found.links());
+        return (wanted.isLinked() || found.isLinked()) && !(path.equals(selection.scope()) && same);
+    }
+
+    private static int bucket(Inode inode) {
+        return Math.floorMod(inode.number(), LINK_BUCKETS);
+    }
+
+    private void visitChildren(Path directory, Inode wanted, Inode found, boolean unmoved)
+            throws IOException, HostException {
+        if (unmoved && wanted.equals(found)) {
+            for (Path child : hinted.orElseThrow().getOrDefault(directory, Set.of())) {
+                visit(child, child(selection.source(), wanted, child), child(selection.target(), found, child), true);
+            }
+            return;
+        }
+        if (wanted.isDirectory()) {
+            try (DirectoryStream<Path> files =
+                    Files.newDirectoryStream(selection.source().at(directory))) {
+                for (Path file : files) {
+                    Path child = directory.resolve(file.getFileName());
+                    visit(child, Inode.of(file), child(selection.target(), found, child), unmoved);
+                }
+            }
+        }
+        if (found.isDirectory()) {
+            Tree surplus =
+                    selection.absent().filter(any -> wanted.isDirectory()).orElse(selection.target());
+            if (!Files.isDirectory(surplus.at(directory), LinkOption.NOFOLLOW_LINKS)) {
+                return;
+            }
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(surplus.at(directory))) {
+                for (Path file : files) {
+                    Path child = directory.resolve(file.getFileName());
+                    if (!child(selection.source(), wanted, child).exists()) {
+                        visit(child, Inode.ABSENT, child(selection.target(), found, child), false);
+                    }
+                }
+            }
+        }
+    }
+
+    private static Inode child(Tree tree, Inode parent, Path path) throws IOException {
+        return parent.isDirectory() ? Inode.of(tree.at(path)) : Inode.ABSENT;
+    }
+
+    private void add(Path path, Inode wanted, Inode found, boolean relink) throws IOException, HostException {
+        Path file = selection.target().at(path);
+        if (found.isFile() && !Files.isWritable(file) && Files.exists(file)) {
+            throw new HostException(
+                    Tree.TOP.relativize(path) + " is immutable or read-only, so it cannot be restored; see: lsattr");
+        }
+        listDirectories();
+        list(new Change(path, wanted.exists(), found.exists(), relink));
+        if (relink) {
+            Stream.of(wanted, found).filter(Inode::isLinked).forEach(inode -> linked.set(bucket(inode)));
+        }
+        written += wanted.exists() ? 1 : 0;
+        deleted += wanted.exists() ? 0 : 1;
+        if (selection.clones() && !relink) {
+            return;
+        }
+        long bytes = bytes(selection.source().at(path), wanted);
+        sourceBytes += bytes;
+        targetBytes += bytes(file, found);
+        writtenBytes += relink || !wanted.isFile()
+                ? bytes
+                : Math.min(
+                        bytes,
+                        selection.ranges(path, wanted, found).stream()
+                                .mapToLong(range -> range.end() - range.start())
+                                .sum());
+    }
+
+    private static long bytes(Path file, Inode inode) throws IOException {
+        if (!inode.isFile() || inode.size() < 1 << 20) {
+            return (inode.size() + BLOCK - 1) / BLOCK * BLOCK;
+        }
+        try (SparseFile open = SparseFile.reading(file)) {
+            return open.dataBytes();
+        } catch (NoSuchFileException deletedByAClient) {
+            return 0;
+        }
+    }
+
+    private void listDirectories() throws IOException {
+        for (Path directory : unlisted) {
+            list(new Change(directory, true, true, false));
+        }
+        unlisted.clear();
+    }
+
+    private void list(Change change) throws IOException {
+        byte[] path = Tree.terminated(change.path);
+        out.writeInt(path.length);
+        out.write(path);
+        out.writeBoolean(change.inSource);
+        out.writeBoolean(change.inTarget);
+        out.writeBoolean(change.linked);
+        entries++;
+    }
+
+    void forEach(Visitor visitor) throws IOException, HostException {
+        try (var in = new DataInputStream(new BufferedInputStream(Files.newInputStream(list)))) {
+            for (long entry = 0; entry < entries; entry++) {
+                cancellation.check();
+                visitor.visit(new Change(
+                        Tree.path(in.readNBytes(in.readInt())), in.readBoolean(), in.readBoolean(), in.readBoolean()));
+            }
+        }
+    }
+
+    long entries() {
+        return entries;
+    }
+
+    public long written() {
+        return written;
+    }
+
+    public long deleted() {
+        return deleted;
+    }
+
+    public Set<Path> kept() {
+        return kept;
+    }
+
+    /** The space that the target gains in use, if the replaced data is freed. */
+    public long growth() {
+        return Math.max(0, sourceBytes - targetBytes);
+    }
+
+    /** The space that a copy of the replaced files needs. */
+    public long replacedBytes() {
+        return targetBytes;
+    }
+
+    /** The space that the target needs if a snapshot keeps the replaced data. */
+    public long writtenBytes() {
+        return writtenBytes;
+    }
+}

@@ -1,0 +1,24 @@
+package sfo.ops.snapshot.files;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import sfo.ops.api.HostException;
+
+/** What a file system knows about the changes since a snapshot. Without an answer, everything is compared. */
+public interface Hints {
+    Hints NONE = new Hints() {};
+
+    record Range(long start, long end) {}
+
+    /** The paths that changed. It may omit the content of a renamed directory, and all but one link to a file. */
+    default Optional<Set<Path>> paths() throws HostException {
+        return Optional.empty();
+    }
+
+    /** The parts of a file that may have changed. */
+    default Optional<List<Range>> ranges(Path path, long inode) throws HostException {
+        return Optional.empty();
+    }
+}

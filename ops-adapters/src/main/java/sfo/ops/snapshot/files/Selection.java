@@ -1,0 +1,63 @@
+package sfo.ops.snapshot.files;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoField;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import sfo.ops.api.HostException;
+
+/**
+ * What to make equal to its source.
+ *
+ * @param takenAt no later than the moment that the source shows
+ * @param absent present if the source has only some files. It then has an empty file for each path to delete
+ * @param excluded never read or changed
+ * @param required kept if the source lacks them, because a share or LUN needs them
+ * @param luns keep their inode, and never shrink
+ * @param clones whether the two trees can share blocks
+ */
+public record Selection(
+        Tree source,
+        Instant takenAt,
+        Optional<Tree> absent,
+        Tree target,
+        Path scope,
+        Set<Path> excluded,
+        Set<Path> required,
+        Set<Path> luns,
+        boolean clones,
+        Hints hints) {
+    /** Comparing a smaller file is faster than asking the file system. */
+    private static final long SMALL = 4L << 20;
+
+    private static final Duration CLOCK_TICK = Duration.ofMillis(20);
+
+    /** The parts of a file that may differ. */
+    List<Hints.Range> ranges(Path path, Inode wanted, Inode found) throws HostException {
+        Optional<List<Hints.Range>> known = wanted.number() == found.number() && wanted.size() > SMALL
+                ? hints.ranges(path, wanted.number())
+                : Optional.empty();
+        return known.filter(ranges -> !ranges.isEmpty() || wanted.equals(found))
+                .map(ranges -> Stream.concat(
+                                ranges.stream()
+                                        .map(range -> new Hints.Range(
+                                                range.start(),
+                                                Math.min(range.end(), Math.min(found.size(), wanted.size())))),
+                                Stream.of(new Hints.Range(found.size(), wanted.size())))
+                        .filter(range -> range.start() < range.end())
+                        .toList())
+                .orElse(List.of(new Hints.Range(0, wanted.size())));
+    }
+
+    /** Changes on both sides of the snapshot can have the same time. zfs-fuse, for one, stores whole seconds. */
+    boolean isUnchanged(Inode wanted, Inode found) {
+        Duration precision =
+                wanted.changed().get(ChronoField.NANO_OF_SECOND) == 0 ? Duration.ofSeconds(1) : Duration.ZERO;
+        return wanted.equals(found)
+                && wanted.changed().plus(precision).plus(CLOCK_TICK).isBefore(takenAt);
+    }
+}

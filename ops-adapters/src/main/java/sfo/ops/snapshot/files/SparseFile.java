@@ -1,0 +1,187 @@
+package sfo.ops.snapshot.files;
+
+import com.sun.jna.NativeLong;
+import com.sun.jna.Platform;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
+import java.util.Set;
+import sfo.ops.api.HostException;
+
+/** An open file, with the Linux calls for holes and clones. Where those are not supported, the whole file counts as data. */
+public final class SparseFile implements AutoCloseable {
+    private static final int O_RDWR = 2;
+    private static final int O_NONBLOCK_CLOEXEC = 0x80800;
+    private static final int SEEK_DATA = 3;
+    private static final int SEEK_HOLE = 4;
+    private static final int ENXIO = 6;
+    private static final int PUNCH_HOLE_KEEP_SIZE = 3;
+    private static final long FICLONE = 0x40049409L;
+    private static final int AT_EMPTY_PATH = 0x1000;
+    private static final int STATX_BLOCKS = 0x400;
+    private static final int STATX_BYTES = 256;
+    private static final int STX_BLOCKS_OFFSET = 48;
+    private static final int BLOCK = 4096;
+    private static final int CHUNK = 128 << 10;
+    private static final byte[] ZEROS = new byte[CHUNK];
+
+    private static final class C {
+        static {
+            com.sun.jna.Native.register(C.class, "c");
+        }
+
+        private C() {}
+
+        static native int open(byte[] path, int flags);
+
+        static native int close(int fd);
+
+        static native long lseek(int fd, long offset, int whence);
+
+        static native int fallocate(int fd, int mode, long offset, long length);
+
+        static native int ioctl(int fd, NativeLong request, int argument);
+
+        static native int statx(int fd, String path, int flags, int mask, byte[] result);
+    }
+
+    private final FileChannel channel;
+    private final int descriptor;
+
+    private SparseFile(Path file, FileChannel channel, int flags) {
+        this.channel = channel;
+        this.descriptor =
+                Platform.isLinux() ? C.open(Tree.terminated(file.toAbsolutePath()), flags | O_NONBLOCK_CLOEXEC) : -1;
+    }
+
+    public static SparseFile reading(Path file) throws IOException {
+        return new SparseFile(file, FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS), 0);
+    }
+
+    /** Creates a missing file, for its owner only. */
+    public static SparseFile writing(Path file) throws IOException {
+        return new SparseFile(
+                file,
+                FileChannel.open(
+                        file,
+                        Set.of(
+                                StandardOpenOption.READ,
+                                StandardOpenOption.WRITE,
+                                StandardOpenOption.CREATE,
+                                LinkOption.NOFOLLOW_LINKS),
+                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))),
+                O_RDWR);
+    }
+
+    public long size() throws IOException {
+        return channel.size();
+    }
+
+    /** The first offset from this one that may have data; {@link Long#MAX_VALUE} if there is none. */
+    public long nextData(long offset) {
+        if (descriptor < 0) {
+            return offset;
+        }
+        long found = C.lseek(descriptor, offset, SEEK_DATA);
+        return found < 0 && com.sun.jna.Native.getLastError() == ENXIO ? Long.MAX_VALUE : Math.max(found, offset);
+    }
+
+    /** The space that a sparse copy needs. */
+    long dataBytes() throws IOException {
+        long size = size();
+        ByteBuffer status = ByteBuffer.allocate(STATX_BYTES).order(ByteOrder.nativeOrder());
+        if (descriptor < 0 || C.statx(descriptor, "", AT_EMPTY_PATH, STATX_BLOCKS, status.array()) != 0) {
+            return size;
+        }
+        long bytes = 0;
+        for (long at = nextData(0); at < size; ) {
+            long hole = C.lseek(descriptor, at, SEEK_HOLE);
+            long end = hole > at ? hole : size;
+            bytes += end - at;
+            at = nextData(end);
+        }
+        return Math.min(bytes, status.getLong(STX_BLOCKS_OFFSET) * 512);
+    }
+
+    /** Bytes beyond the end read as zero. */
+    public byte[] read(long offset, int length) throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocate(length);
+        int count = 0;
+        while (buffer.hasRemaining() && count >= 0) {
+            count = channel.read(buffer, offset + buffer.position());
+        }
+        return buffer.array();
+    }
+
+    public void write(long offset, ByteBuffer data) throws IOException {
+        for (long at = offset; data.hasRemaining(); ) {
+            at += channel.write(data, at);
+        }
+    }
+
+    public void resize(long size) throws IOException {
+        if (size > size()) {
+            // A channel cannot extend a file without writing.
+            write(size, ByteBuffer.allocate(1));
+        }
+        channel.truncate(size);
+    }
+
+    /** Shares the source's blocks. Returns false if the file system cannot. */
+    boolean cloneFrom(SparseFile source) {
+        return descriptor >= 0 && C.ioctl(descriptor, new NativeLong(FICLONE), source.descriptor) == 0;
+    }
+
+    /** Makes a range equal to the source's, and writes only the blocks that differ. */
+    void patch(SparseFile source, long start, long end, Cancellation cancellation) throws IOException, HostException {
+        for (long at = start; (at = Math.min(nextData(at), source.nextData(at))) < end; at += CHUNK) {
+            cancellation.check();
+            int length = (int) Math.min(CHUNK, end - at);
+            byte[] wanted = source.read(at, length);
+            byte[] found = read(at, length);
+            for (int from = 0; from < length; ) {
+                Block kind = compare(wanted, found, from);
+                int to = from;
+                while (to < length && compare(wanted, found, to) == kind) {
+                    to = Math.min(length, to + BLOCK);
+                }
+                if (kind == Block.DATA || (kind == Block.HOLE && !punch(at + from, to - from))) {
+                    write(at + from, ByteBuffer.wrap(wanted, from, to - from));
+                }
+                from = to;
+            }
+        }
+    }
+
+    private enum Block {
+        EQUAL,
+        HOLE,
+        DATA
+    }
+
+    private static Block compare(byte[] wanted, byte[] found, int from) {
+        int to = Math.min(wanted.length, from + BLOCK);
+        if (Arrays.equals(wanted, from, to, found, from, to)) {
+            return Block.EQUAL;
+        }
+        return Arrays.equals(wanted, from, to, ZEROS, from, to) ? Block.HOLE : Block.DATA;
+    }
+
+    private boolean punch(long offset, long length) {
+        return descriptor >= 0 && C.fallocate(descriptor, PUNCH_HOLE_KEEP_SIZE, offset, length) == 0;
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (descriptor >= 0) {
+            C.close(descriptor);
+        }
+        channel.close();
+    }
+}

@@ -1,0 +1,157 @@
+package sfo.ops.snapshot.files;
+
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+
+/**
+ * Carries out {@link Changes}. rsync creates files and hard links, and sets owners, times, ACLs and extended attributes.
+ * It cannot clone a file or copy given ranges, so that is done first. Repeating an interrupted copy is safe.
+ *
+ * @param owners whether to copy owners, ACLs and extended attributes
+ */
+public record TreeCopy(Exec exec, boolean owners, Call call) {
+    private static final int LONGEST_ERROR = 400;
+    private static final int REPORT_EVERY = 1000;
+
+    /** Makes the target equal to the source. */
+    public void apply(Changes changes) throws IOException, HostException {
+        Selection selection = changes.selection;
+        // Deletions come first, to free their space.
+        changes.forEach(change -> {
+            Inode found = change.inTarget() ? selection.target().find(change.path()) : Inode.ABSENT;
+            Inode wanted = change.inSource() ? Inode.of(selection.source().at(change.path())) : Inode.ABSENT;
+            boolean stays =
+                    found.isDirectory() ? wanted.isDirectory() : found.isFile() && wanted.isFile() && !change.linked();
+            if (found.exists() && !stays) {
+                Tree.delete(selection.target().at(change.path()), changes.cancellation);
+            }
+        });
+        copy(changes, selection, Changes.Change::inSource);
+    }
+
+    /** Copies what {@link #apply} would replace, in the form that {@link Selection#absent} describes. */
+    public void save(Changes changes, Tree files, Tree absent) throws IOException, HostException {
+        Tree live = changes.selection.target();
+        Files.createDirectories(files.root());
+        Files.createDirectories(absent.root());
+        changes.forEach(change -> {
+            Path parent = Tree.parent(change.path());
+            if (!change.inTarget() && live.find(parent).isDirectory()) {
+                Files.createDirectories(absent.at(parent));
+                Files.createFile(absent.at(change.path()));
+            }
+        });
+        copy(
+                changes,
+                new Selection(
+                        live,
+                        Instant.EPOCH,
+                        Optional.empty(),
+                        files,
+                        changes.selection.scope(),
+                        Set.of(),
+                        Set.of(),
+                        Set.of(),
+                        true,
+                        Hints.NONE),
+                Changes.Change::inTarget);
+        copyAttributes(live.root(), files.root());
+    }
+
+    private void copy(Changes changes, Selection selection, Predicate<Changes.Change> wanted)
+            throws IOException, HostException {
+        createParents(selection.source(), selection.target(), selection.scope());
+        Path names = Path.of(changes.list + ".names");
+        long[] visited = {0};
+        try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(names))) {
+            changes.forEach(change -> {
+                if (wanted.test(change) && !change.path().equals(Tree.TOP)) {
+                    prepare(selection, change, changes.cancellation);
+                    out.write(Tree.terminated(change.path()));
+                }
+                if (++visited[0] % REPORT_EVERY == 0) {
+                    call.progress().accept(visited[0] + " of " + changes.entries() + " files");
+                }
+            });
+        }
+        rsync(
+                selection.source().root(),
+                selection.target().root(),
+                "--hard-links",
+                "--sparse",
+                "--size-only",
+                "--no-implied-dirs",
+                "--from0",
+                "--files-from=" + names);
+        if (selection.scope().equals(Tree.TOP)) {
+            copyAttributes(selection.source().root(), selection.target().root());
+        }
+    }
+
+    private static void prepare(Selection selection, Changes.Change change, Cancellation cancellation)
+            throws IOException, HostException {
+        Path from = selection.source().at(change.path());
+        Path to = selection.target().at(change.path());
+        Inode wanted = Inode.of(from);
+        Inode found = Inode.of(to);
+        if (wanted.isDirectory() && !found.exists()) {
+            Tree.createPrivateDirectory(to);
+        } else if (wanted.isFile() && !change.linked() && (found.exists() || selection.clones())) {
+            List<Hints.Range> ranges = selection.ranges(change.path(), wanted, found);
+            try (SparseFile source = SparseFile.reading(from);
+                    SparseFile target = SparseFile.writing(to)) {
+                target.resize(Math.min(wanted.size(), found.size()));
+                if (!selection.clones() || !target.cloneFrom(source)) {
+                    target.resize(wanted.size());
+                    for (Hints.Range range : ranges) {
+                        target.patch(source, range.start(), range.end(), cancellation);
+                    }
+                }
+            }
+        }
+    }
+
+    /** Creates the missing directories above a path, with the source's attributes if it has them. */
+    public void createParents(Tree source, Tree target, Path path) throws IOException, HostException {
+        for (Path above : Tree.ancestors(path)) {
+            if (!target.find(above).exists()) {
+                Files.createDirectory(target.at(above));
+                if (source.find(above).isDirectory()) {
+                    copyAttributes(source.at(above), target.at(above));
+                }
+            }
+        }
+    }
+
+    private void copyAttributes(Path from, Path to) throws HostException {
+        rsync(from, to, "--exclude=*");
+    }
+
+    private void rsync(Path from, Path to, String... options) throws HostException {
+        List<String> command =
+                new ArrayList<>(List.of("rsync", "--archive", "--no-recursive", "--dirs", "--modify-window=-1"));
+        if (owners) {
+            command.addAll(List.of("--numeric-ids", "--acls", "--xattrs"));
+        }
+        command.addAll(List.of(options));
+        command.addAll(List.of("--", from + "/", to + "/"));
+        Exec.Output output = exec.run(call, command, "");
+        if (!output.ok()) {
+            String error = output.err().strip();
+            throw new HostException("rsync exited with status " + output.exit() + ": "
+                    + error.substring(0, Math.min(error.length(), LONGEST_ERROR)));
+        }
+    }
+}

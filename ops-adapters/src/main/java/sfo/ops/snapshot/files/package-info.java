@@ -1,0 +1,5 @@
+/** Compares a snapshot with the live files, and copies the differences. Memory use does not grow with their number. */
+@NullMarked
+package sfo.ops.snapshot.files;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Lists, mounts and restores the snapshots of volumes. A restore keeps its log on the volume, so it follows a failover. */
+@NullMarked
+package sfo.ops.snapshot;
+
+import org.jspecify.annotations.NullMarked;

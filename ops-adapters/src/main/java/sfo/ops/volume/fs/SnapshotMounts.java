@@ -1,0 +1,194 @@
+package sfo.ops.volume.fs;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.Volume;
+
+/** Mounts read-only views of snapshots. */
+public final class SnapshotMounts {
+    /** The name of the view that {@link #confine} mounts. */
+    public static final String LIVE = ".live";
+
+    /** Follows the pool's name in the name of a clone that shows a snapshot. zfs-fuse cannot mount a snapshot itself. */
+    private static final String CLONE = "/sfo-mount-";
+
+    private static final String READ_ONLY = "ro,nosuid,nodev";
+
+    private final Exec exec;
+    private final Zfs zfs;
+
+    public SnapshotMounts(Exec exec, Zfs zfs) {
+        this.exec = exec;
+        this.zfs = zfs;
+    }
+
+    /** The place of a view, beside its volume. Such a mount does not count as a user of the volume. */
+    public static Path point(Path volume, String name) {
+        return Path.of(volume + "@" + name);
+    }
+
+    static boolean isView(Path volume, Path point) {
+        return point.toString().startsWith(volume + "@");
+    }
+
+    static boolean isClone(String dataset) {
+        return dataset.contains(CLONE);
+    }
+
+    public void bind(Path directory, Path point, Call call) throws HostException {
+        mount(directory, "bind," + READ_ONLY, point, call);
+    }
+
+    /** Mounts a writable view of a volume, with its child datasets, in which the kernel follows no symbolic link. */
+    public void confine(Path volume, Path point, Call call) throws HostException {
+        List<Path> parts = new ArrayList<>(List.of(volume));
+        parts.addAll(childDatasets(volume).keySet());
+        for (Path part : parts) {
+            Path target = point.resolve(volume.relativize(part));
+            mount(part, "bind,private,noatime,nodev,nosymfollow", target, call);
+            if (!exec.need(call, "findmnt", "-no", "VFS-OPTIONS", "--mountpoint", target.toString())
+                    .contains("nosymfollow")) {
+                throw new HostException(
+                        "a restore needs the mount option nosymfollow; use Linux 5.10 and util-linux 2.38, or later");
+            }
+        }
+    }
+
+    /** The datasets that are mounted inside a volume, parents first. */
+    public static Map<Path, String> childDatasets(Path volume) throws HostException {
+        Path real = Mounts.real(volume);
+        Optional<Mounts.Mount> top =
+                Mounts.at(volume).filter(mount -> mount.type().endsWith("zfs"));
+        Map<Path, String> children = new TreeMap<>();
+        for (Mounts.Mount mount : Mounts.within(real)) {
+            if (top.isPresent()
+                    && mount.source().startsWith(top.get().source() + "/")
+                    && !mount.source().contains("@")) {
+                children.put(volume.resolve(real.relativize(mount.point())), mount.source());
+            }
+        }
+        return children;
+    }
+
+    /** An image was taken from a frozen file system, so its log need not be replayed. */
+    public void image(Path file, Volume.FileSystem type, Path point, Call call) throws HostException {
+        mount(file, "loop,norecovery," + (type == Volume.FileSystem.XFS ? "nouuid," : "") + READ_ONLY, point, call);
+    }
+
+    private void mount(Path source, String options, Path point, Call call) throws HostException {
+        CreatedDirectories.make(point);
+        exec.need(call, "mount", "-o", options, source.toString(), point.toString());
+    }
+
+    /** Mounts a snapshot of the dataset at {@code volume}, and of those child datasets that have it. */
+    public void dataset(String dataset, Path volume, String name, Path point, Call call) throws HostException {
+        String pool = dataset.split("/", 2)[0];
+        String altRoot =
+                zfs.need(call, "zpool", "list", "-H", "-o", "altroot", pool).strip();
+        List<String> snapshots = zfs.snapshots(dataset, call);
+        Map<Path, String> parts = new TreeMap<>(childDatasets(volume));
+        parts.put(volume, dataset);
+        for (Map.Entry<Path, String> part : parts.entrySet()) {
+            String snapshot = part.getValue() + "@" + name;
+            Path target = point.resolve(volume.relativize(part.getKey()));
+            if (target.equals(point)
+                    || (snapshots.contains(snapshot) && Files.isDirectory(target, LinkOption.NOFOLLOW_LINKS))) {
+                String place =
+                        target.startsWith(altRoot) ? "/" + Path.of(altRoot).relativize(target) : target.toString();
+                String clone = pool + CLONE + UUID.randomUUID();
+                List<String> command = new ArrayList<>(List.of("zfs", "clone", "-o", "mountpoint=" + place));
+                Stream.of("readonly=on", "canmount=noauto", "setuid=off", "devices=off")
+                        .forEach(option -> command.addAll(List.of("-o", option)));
+                // A clone inherits from the pool, whose settings may hide the ACLs and streams.
+                for (String property : List.of("acltype", "xattr")) {
+                    zfs.ifKnown(property, part.getValue(), call)
+                            .ifPresent(value -> command.addAll(List.of("-o", property + "=" + value)));
+                }
+                command.addAll(List.of(snapshot, clone));
+                zfs.need(call, command.toArray(String[]::new));
+                if (Mounts.at(target).isEmpty()) {
+                    zfs.mount(clone, call);
+                }
+                if (Mounts.at(target).isEmpty()) {
+                    throw new HostException(
+                            "ZFS did not mount " + snapshot + " at " + target + "; see: zfs list " + clone);
+                }
+            }
+        }
+    }
+
+    /** Destroys the unmounted clones that a crash has left. They would keep their snapshots from being destroyed. */
+    public void removeStaleClones(String dataset, Call call) throws HostException {
+        for (String[] row : zfs.table(
+                3,
+                call,
+                "zfs",
+                "list",
+                "-H",
+                "-r",
+                "-t",
+                "filesystem",
+                "-o",
+                "name,origin,mounted",
+                dataset.split("/", 2)[0])) {
+            if (isClone(row[0]) && row[1].matches(Pattern.quote(dataset) + "[/@].*") && row[2].equals("no")) {
+                zfs.needFree(call, "zfs", "destroy", "-r", row[0]);
+            }
+        }
+    }
+
+    /** Removes a view, if there is one. Fails if it is in use. */
+    public void unmount(Path point, Call call) throws HostException {
+        List<Mounts.Mount> mounts = new ArrayList<>(Mounts.within(Mounts.real(point)));
+        mounts.sort(Comparator.comparing(Mounts.Mount::point).reversed());
+        for (Mounts.Mount mount : mounts) {
+            Mounts.unmount(exec, mount.point(), call);
+        }
+        try {
+            // This also detaches the copies of the mount in other namespaces.
+            Files.deleteIfExists(point);
+        } catch (IOException e) {
+            throw new HostException("cannot remove " + point + ": " + e, e);
+        }
+        for (Mounts.Mount mount : mounts) {
+            if (mount.type().endsWith("zfs") && isClone(mount.source())) {
+                zfs.needFree(call, "zfs", "destroy", "-r", mount.source());
+            }
+        }
+    }
+
+    /** Removes all views of a volume, and kills the processes that use them. */
+    public void evict(Path volume, Call call) throws HostException {
+        Path real = Mounts.real(volume);
+        List<Path> points = Mounts.listed(real + "@").stream()
+                .map(Mounts.Mount::point)
+                .filter(point -> isView(real, point))
+                .sorted(Comparator.reverseOrder())
+                .toList();
+        for (Path point : points) {
+            // The view of the live files shares its file system with the volume's other users. Only the agent uses it.
+            if (!point.startsWith(point(real, LIVE))) {
+                BusyMounts.evict(exec, point, call);
+            }
+        }
+        for (Path point : points) {
+            if (point.getNameCount() == real.getNameCount()) {
+                unmount(point, call);
+            }
+        }
+    }
+}

@@ -1,0 +1,321 @@
+package sfo.ops.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import sfo.ops.Sandbox;
+import sfo.ops.api.HostException;
+import sfo.ops.api.VolumeSnapshots;
+import sfo.ops.autoservice.Snapshots;
+import sfo.ops.exec.Exec;
+import sfo.ops.faults.Faults;
+import sfo.ops.volume.fs.MountedVolumes;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Requests;
+import sfo.protocol.control.SnapshotRestore;
+import sfo.protocol.control.SnapshotView;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.SnapshotName;
+import sfo.testing.HostTest;
+
+/** Restores on a real file system. The volume has the shares {@code data} and {@code other}, and one LUN. */
+@HostTest
+@Execution(ExecutionMode.SAME_THREAD)
+@SuppressWarnings("NullAway.Init")
+abstract class RestoreContract extends Sandbox {
+    static final String SNAPSHOT = new SnapshotName("monday", SnapshotView.MANUAL, Instant.EPOCH).id();
+    private static final Map<String, String> RESOURCES =
+            Map.of("smb:s", "/data", "nfs:n", "/other", "lun:vm/1", "/luns/vm");
+
+    /** Passes every handler, as the end of the process would. */
+    private static final class Killed extends Error {
+        private static final long serialVersionUID = 1L;
+    }
+
+    final Path root = dir.resolve("tank");
+    List<String> zfsPrefix = List.of();
+    Optional<Snapshots> images = Optional.empty();
+    Consumer<List<String>> beforeCommand = argv -> {};
+    final Exec exec = new Exec(argv -> {
+        beforeCommand.accept(argv);
+        return argv.get(0).matches("zfs|zpool")
+                ? Stream.concat(zfsPrefix.stream(), argv.stream()).toList()
+                : argv;
+    });
+    private final MountedVolumes place = new MountedVolumes(exec, (group, volume) -> root, (group, volume) -> images);
+    HostSnapshots host;
+    private long lunBytes = 8 << 20;
+
+    abstract void mountVolume() throws Exception;
+
+    boolean hasAttributes() {
+        return true;
+    }
+
+    @BeforeEach
+    void createVolume() throws Exception {
+        require("rsync", "setfacl", "setfattr");
+        mountVolume();
+        startAgent();
+        onVolume(
+                "mkdir -p .sfo data/docs other luns ../faults; echo old | tee data/docs/letter other/file .sfo/claim; head -c 8M /dev/urandom >luns/vm; ln luns/vm .sfo/link");
+    }
+
+    void startAgent() {
+        host = new HostSnapshots(
+                "a",
+                exec,
+                place,
+                new LinuxSnapshotAccess(exec, (group, volume) -> root, (group, names) -> true),
+                dir.resolve("scratch"),
+                Optional.of(new Faults(dir.resolve("faults"), () -> {
+                    throw new Killed();
+                })));
+    }
+
+    String onVolume(String script) {
+        return run("bash", "-ec", "cd " + root + "; " + script);
+    }
+
+    /** Names, types, owners, times, link counts, content, ACLs and streams. */
+    String dump() {
+        return onVolume("{ find data other luns -printf '%p %y %m %U:%G %T@ %n %l\\n' -type f -exec md5sum {} +; "
+                + (hasAttributes() ? "find data -exec getfattr -hd -m - {} +; " : "") + "} | cat -v | sort");
+    }
+
+    void snapshot() throws HostException {
+        host.create("g", "tank", SNAPSHOT);
+    }
+
+    SnapshotRestore request(String snapshot, String path, String to, boolean acceptLoss) {
+        return new SnapshotRestore(
+                "g",
+                "tank",
+                snapshot,
+                path,
+                to,
+                RESOURCES,
+                Map.of("/luns/vm", lunBytes),
+                List.of(),
+                acceptLoss,
+                Claim.NONE,
+                new Requests.Operator(0, "root", ""));
+    }
+
+    Answer attempt(SnapshotRestore request) throws HostException {
+        return host.restore(request, news -> {});
+    }
+
+    SnapshotRestore.Result restore(SnapshotRestore request) throws HostException {
+        Answer answer = attempt(request);
+        assertThat(answer.exit()).as(answer.text()).isEqualTo(ExitCode.DONE);
+        return (SnapshotRestore.Result) answer.body().orElseThrow();
+    }
+
+    SnapshotRestore.Result restore(String path) throws HostException {
+        return restore(request(SNAPSHOT, path, path, false));
+    }
+
+    private RestoreState latest() throws Exception {
+        return new RestoreLog(root)
+                .all().stream().max(Comparator.comparing(RestoreState::started)).orElseThrow();
+    }
+
+    void undo(String path) throws Exception {
+        restore(request(latest().undo().orElseThrow(), path, path, false));
+    }
+
+    void killAt(String step, SnapshotRestore request) throws IOException {
+        Files.writeString(dir.resolve("faults/restore-" + step), "after die");
+        assertThatThrownBy(() -> attempt(request)).isInstanceOf(Killed.class);
+        startAgent();
+    }
+
+    RestoreState.Stage resume() throws Exception {
+        host.onServed("g", "tank");
+        until(() -> offline().isEmpty() && latest().hasEnded());
+        assertThat(host.abandon("g", "tank")).isFalse();
+        return latest().stage();
+    }
+
+    Set<String> offline() throws HostException {
+        return new RestoreLog(root).offline(RESOURCES).keySet();
+    }
+
+    static void assertRefused(ReasonCode code, org.assertj.core.api.ThrowableAssert.ThrowingCallable work) {
+        assertThatThrownBy(work)
+                .isInstanceOfSatisfying(
+                        VolumeSnapshots.Refused.class,
+                        refused -> assertThat(refused.reason().code()).isEqualTo(code.code()));
+    }
+
+    @Test
+    void restoresAVolumeExactlyAndUndoesThat() throws Exception {
+        onVolume("""
+                cd data; mkdir -p deep/er/still moved becomes-file
+                echo old | tee deep/er/still/f moved/f becomes-file/f becomes-dir one '#x *' $'\\xff\\nname' shrinks
+                ln one docs/two; ln moved/f stays; ln -s /nowhere link; mkfifo pipe
+                truncate -s 20M sparse; echo end >>sparse; chown -h 1234:99 one link moved; chmod 4750 one
+                """);
+        if (hasAttributes()) {
+            onVolume(
+                    "cd data; setfacl -m u:7:rw docs/letter; setfacl -dm g:8:rx moved; setfattr -n 'user.DosStream.s:$DATA' -v old one docs/letter; setfattr -n security.NTACL -v old docs");
+        }
+        snapshot();
+        String then = dump();
+        onVolume("""
+                echo new >.sfo/claim; dd if=/dev/zero of=luns/vm bs=4k seek=99 count=1 conv=notrunc; cd data
+                touch -r deep/er/still/f time; echo new >deep/er/still/f; touch -r time deep/er/still/f
+                rm -r becomes-* '#x *' $'\\xff\\nname' link pipe sparse docs/two; mv moved renamed
+                mkdir becomes-dir; echo new | tee -a becomes-file becomes-dir/f one shrinks $'\\xfe'; chown 5 docs
+                """);
+        if (hasAttributes()) {
+            onVolume(
+                    "cd data; setfacl -b docs/letter; setfacl -dm u:9:rwx .; setfattr -n user.new -v new docs/letter; setfattr -n security.NTACL -v new docs");
+        }
+        String now = dump();
+        assertThat(host.preview(request(SNAPSHOT, "/", "/", false)).stops()).hasSize(3);
+        assertThat(dump()).isEqualTo(now);
+
+        restore("/");
+        assertThat(dump()).isEqualTo(then);
+        assertThat(root.resolve(".sfo/claim")).hasContent("new");
+        assertThat(onVolume("stat --printf %b data/sparse")).asInt().isLessThan(2048);
+        undo("/");
+        assertThat(dump()).isEqualTo(now);
+    }
+
+    @Test
+    void findsAChangeThatKeptSizeAndTimeAndTouchesNothingElse() throws Exception {
+        snapshot();
+        onVolume(
+                "touch -r data/docs/letter time; echo new | tee data/docs/letter other/file; touch -r time data/docs/letter");
+        assertThat(restore("/data").changes().stops()).containsExactly("smb:s");
+        assertThat(onVolume("cat data/docs/letter other/file")).isEqualTo("old\nnew\n");
+    }
+
+    @Test
+    void aLunKeepsItsInodeAndItsLaterSize() throws Exception {
+        snapshot();
+        String then = onVolume("{ cat luns/vm; head -c 1M /dev/zero; } | md5sum");
+        onVolume("dd if=/dev/urandom of=luns/vm bs=1M seek=7 count=2 conv=notrunc");
+        lunBytes = 9 << 20;
+        assertThat(restore("/luns/vm").changes().stops()).containsExactly("lun:vm/1");
+        assertThat(onVolume("md5sum <.sfo/link")).isEqualTo(then);
+    }
+
+    @Test
+    void keepsSharesAndLunsThatTheSnapshotLacks() throws Exception {
+        onVolume("rm -r other luns");
+        snapshot();
+        onVolume("mkdir other luns; echo new >other/file; ln .sfo/link luns/vm");
+        String now = dump();
+        assertThat(restore("/").changes().kept()).containsExactly("luns", "other");
+        assertThat(dump()).isEqualTo(now);
+    }
+
+    @Test
+    void aCopyOrADeletedFileStopsNothing() throws Exception {
+        onVolume("chown 77 data/docs");
+        snapshot();
+        onVolume("rm -r data/docs");
+        assertThat(restore("/data/docs/letter").changes().stops()).isEmpty();
+        assertThat(restore(request(SNAPSHOT, "/", "/other/all", false))
+                        .changes()
+                        .stops())
+                .isEmpty();
+        assertThat(onVolume("stat -c %u data/docs; cat {.,other/all}/data/docs/letter; ls -A other/all"))
+                .isEqualTo("77\nold\nold\ndata\nluns\nother\n");
+        assertThatThrownBy(() -> attempt(request(SNAPSHOT, "/data", "/other", false)))
+                .isInstanceOf(Invalid.class);
+    }
+
+    @Test
+    void followsNoLinkEvenIfItAppearsDuringTheRestore() throws Exception {
+        Path outside = Files.createDirectory(dir.resolve("outside"));
+        snapshot();
+        onVolume("rm data/docs/letter");
+        beforeCommand = argv -> {
+            if (argv.get(0).equals("mv")) {
+                onVolume("rmdir data/docs; ln -s " + outside + " data/docs");
+            }
+        };
+        assertThat(attempt(request(SNAPSHOT, "/data/docs/letter", "/data/docs/letter", false))
+                        .exit())
+                .isEqualTo(ExitCode.ROLLED_BACK);
+        assertThatThrownBy(() -> restore("/data/docs/letter")).isInstanceOf(Invalid.class);
+        restore("/data");
+        assertThat(outside).isEmptyDirectory();
+        assertThat(root.resolve("data/docs/letter")).hasContent("old");
+    }
+
+    @Test
+    void continuesAfterAKillAtEachStep() throws Exception {
+        snapshot();
+        for (String step : List.of("stop", "save", "copy")) {
+            onVolume("echo " + step + " >data/docs/letter");
+            killAt(step, request(SNAPSHOT, "/data", "/data", false));
+            assertThat(offline()).containsExactly("smb:s");
+            assertRefused(ReasonCode.SNAPSHOT_IN_USE, () -> host.destroy("g", "tank", SNAPSHOT));
+            assertRefused(ReasonCode.VOLUME_BUSY, () -> restore("/other"));
+            onVolume("cp .sfo/snapshot-restore.json ..");
+            assertThat(resume()).isEqualTo(RestoreState.Stage.DONE);
+            assertThat(root.resolve("data/docs/letter")).hasContent("old");
+            onVolume("cp ../snapshot-restore.json .sfo");
+            assertThat(offline()).as("after the log came back from a backup").isEmpty();
+            undo("/data");
+            assertThat(root.resolve("data/docs/letter")).hasContent(step);
+        }
+        for (String step : List.of("copy", "place")) {
+            killAt(step, request(SNAPSHOT, "/data/docs/letter", "/data/" + step, false));
+            assertThat(resume()).isEqualTo(RestoreState.Stage.DONE);
+            assertThat(root.resolve("data/" + step)).hasContent("old");
+        }
+    }
+
+    @Test
+    void rollsBackIfTheSurvivorLacksTheSnapshot() throws Exception {
+        snapshot();
+        onVolume("mv data/docs data/new; echo new >other/file");
+        String now = dump();
+        killAt("copy", request(SNAPSHOT, "/", "/", false));
+        place.anySnapshots("g", "tank").orElseThrow().remove(SNAPSHOT, call());
+        assertThat(resume()).isEqualTo(RestoreState.Stage.UNDONE);
+        assertThat(dump()).isEqualTo(now);
+    }
+
+    @Test
+    void aMountedSnapshotIsReadOnlyAndEndsWithTheVolume() throws Exception {
+        snapshot();
+        Path point = host.mount("g", "tank", SNAPSHOT);
+        assertThat(point.resolve("other/file")).hasContent("old");
+        assertThat(attempt("touch", point.resolve("new")).ok()).isFalse();
+        assertRefused(ReasonCode.SNAPSHOT_IN_USE, () -> host.destroy("g", "tank", SNAPSHOT));
+        Process reader = spawn("env", "-C", point, "sleep", "100");
+        Process bystander = spawn("env", "-C", root, "sleep", "100");
+        restore("/data");
+        host.release("g", "tank", call(), () -> root);
+        until(() -> !reader.isAlive());
+        assertThat(bystander.isAlive()).isTrue();
+        assertThat(point).doesNotExist();
+        host.destroy("g", "tank", SNAPSHOT);
+    }
+}

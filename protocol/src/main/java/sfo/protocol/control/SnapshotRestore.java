@@ -1,0 +1,47 @@
+package sfo.protocol.control;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import sfo.protocol.model.Claim;
+
+/**
+ * A request to restore from a snapshot. It is stored on the volume. Paths begin with a slash, which is the volume's root.
+ *
+ * @param snapshot its {@link SnapshotView#id}
+ * @param to equal to {@code path} for a restore in place
+ * @param resources the paths of the volume's shares and LUNs, by resource name
+ * @param lunBytes the sizes of the LUNs, by path
+ * @param acceptLoss whether to go ahead if there is no room to save what is replaced
+ */
+public record SnapshotRestore(
+        String group,
+        String volume,
+        String snapshot,
+        String path,
+        String to,
+        Map<String, String> resources,
+        Map<String, Long> lunBytes,
+        List<String> units,
+        boolean acceptLoss,
+        Claim claim,
+        Requests.Operator by) {
+    /** The entries of a volume's root that a restore never touches. */
+    public static final List<String> INTERNAL =
+            List.of(".sfo", ".snapshots", ".zfs", "lost+found", "aquota.user", "aquota.group");
+
+    /**
+     * What a restore would do.
+     *
+     * @param written the number of files and directories that it creates or changes
+     * @param stops the shares and LUNs that are offline meanwhile
+     * @param kept the paths that the snapshot lacks, and that stay as they are
+     * @param replaces whether the destination exists
+     * @param saves whether it first saves what it replaces
+     */
+    public record Preview(
+            long written, long deleted, List<String> stops, List<String> kept, boolean replaces, boolean saves) {}
+
+    /** @param undo the command that undoes the restore */
+    public record Result(Preview changes, Optional<String> undo, Views.SagaView operation) {}
+}

@@ -1,0 +1,57 @@
+package sfo.protocol.model;
+
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The parts of a snapshot's stored name, {@code LABEL[.KIND]-TIME}. Snapshots that an operator asks for have the form of
+ * scheduled ones, so they are replicated and shown as Previous Versions too.
+ *
+ * @param label the operator's name for the snapshot, or the name of its auto-service
+ * @param kind {@code manual} or {@code restore}; empty for an auto-service
+ */
+public record SnapshotName(String label, String kind, Instant takenAt) {
+    /** The prefix of the snapshots that replicate a ZFS dataset. */
+    public static final String RESERVED = "sfo-";
+
+    private static final Pattern FORM =
+            Pattern.compile("([a-z0-9][a-z0-9_.-]*?)(?:\\.(manual|restore))?-(\\d{4}-\\d\\d-\\d\\dT\\d{6}\\.\\d{3}Z)");
+    private static final DateTimeFormatter STAMP =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
+
+    /** Empty for the name of another tool's snapshot. */
+    public static Optional<SnapshotName> parse(String id) {
+        Matcher parts = FORM.matcher(id);
+        try {
+            return parts.matches()
+                    ? Optional.of(new SnapshotName(
+                            parts.group(1).replace('.', '-'),
+                            Objects.requireNonNullElse(parts.group(2), ""),
+                            STAMP.parse(parts.group(3), Instant::from)))
+                    : Optional.empty();
+        } catch (DateTimeParseException notATime) {
+            return Optional.empty();
+        }
+    }
+
+    /** Whether an operator's command took the snapshot. */
+    public static boolean isRequested(String id) {
+        return parse(id).filter(name -> !name.kind.isEmpty()).isPresent();
+    }
+
+    /** The name that operators see. */
+    public static String shown(String id) {
+        return isRequested(id) ? parse(id).orElseThrow().label : id;
+    }
+
+    /** The stored name. Samba expects the date at the first "-20". */
+    public String id() {
+        return label.replace("-20", ".20") + (kind.isEmpty() ? "" : "." + kind) + "-" + STAMP.format(takenAt);
+    }
+}

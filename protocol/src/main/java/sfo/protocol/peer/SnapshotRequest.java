@@ -1,0 +1,31 @@
+package sfo.protocol.peer;
+
+import java.util.List;
+import java.util.Optional;
+import sfo.protocol.control.SnapshotView;
+
+/**
+ * A request about the snapshots that another member has.
+ *
+ * @param offset where in an image to continue reading
+ */
+public record SnapshotRequest(Verb verb, String group, String volume, String id, long offset) {
+    public static final String PATH = "/snapshots";
+
+    public enum Verb {
+        LIST,
+        READ,
+        DESTROY
+    }
+
+    /**
+     * A part of an image. The bytes between the requested offset and this one are zero.
+     *
+     * @param data in Base64
+     * @param size of the whole image
+     */
+    public record Chunk(long offset, String data, long size) {}
+
+    /** @param error empty if the request succeeded */
+    public record Reply(List<SnapshotView> snapshots, Optional<Chunk> chunk, String error) {}
+}
