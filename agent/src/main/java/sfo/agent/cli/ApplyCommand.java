@@ -53,7 +53,7 @@ final class ApplyCommand extends Subcommand {
         Views.StatusView status = session().await(operations().appliance().status());
         ApplyPlan plan;
         try {
-            ApplyPlan.Site site = site(status);
+            ApplyPlan.Site site = site(this, status);
             plan = StandaloneFile.read(session().console.file(file), top -> ApplyPlan.of(top, site, prune));
         } catch (SettingsErrors e) {
             return Answer.of(ExitCode.USAGE, file + " is invalid. No changes were made.\n" + e.getMessage())
@@ -80,15 +80,16 @@ final class ApplyCommand extends Subcommand {
                 : Session.unchanged().with(result(plan, false));
     }
 
-    private ApplyPlan.Site site(Views.StatusView status) {
-        List<String> appliances = new ArrayList<>(operations().appliance().appliances());
-        appliances.addAll(operations().appliance().witnesses());
+    static ApplyPlan.Site site(Subcommand command, Views.StatusView status) {
+        List<String> appliances =
+                new ArrayList<>(command.operations().appliance().appliances());
+        appliances.addAll(command.operations().appliance().witnesses());
         return new ApplyPlan.Site(
                 status.groups().stream().map(Views.GroupView::definition).toList(),
                 appliances,
                 status.defaultEngine(),
-                operations().shares()::fault,
-                session().now());
+                command.operations().shares()::fault,
+                command.session().now());
     }
 
     private static Result result(ApplyPlan plan, boolean changed) {
@@ -158,9 +159,16 @@ final class ApplyCommand extends Subcommand {
     private Answer runCommand(ApplyPlan.Command command, String... more) {
         List<String> arguments = new ArrayList<>(command.arguments());
         arguments.addAll(List.of(more));
-        arguments.addAll(List.of("--json", "-y", "--reason=" + operator().reason()));
-        CapturedConsole console = new CapturedConsole(80, session().console.gone(), Optional.of(session().console));
-        CommandRunner.run(arguments, session().on(console));
+        return runFor(this, arguments);
+    }
+
+    /** Runs another command on behalf of {@code caller}, without prompts or output. */
+    static Answer runFor(Subcommand caller, List<String> command) {
+        List<String> arguments = new ArrayList<>(command);
+        arguments.addAll(List.of("--json", "-y", "--reason=" + caller.operator().reason()));
+        Session session = caller.session();
+        CapturedConsole console = new CapturedConsole(80, session.console.gone(), Optional.of(session.console));
+        CommandRunner.run(arguments, session.on(console));
         return Json.read(console.out.toString().strip(), Answer.class);
     }
 }

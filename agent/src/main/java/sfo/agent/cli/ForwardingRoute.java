@@ -46,6 +46,7 @@ final class ForwardingRoute {
             "service add",
             "service remove",
             "auto create",
+            "auto set",
             "auto run",
             "auto adopt",
             "auto enable",

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -141,8 +142,8 @@ final class ServiceRunner {
                 case SCRUB -> scrub(definition, service);
                 case SYNC ->
                     Destination.parse(service.destination()).isStream()
-                            ? send(group, service, run.started())
-                            : host.sync(group, service, Call.within(RUN_TIMEOUT));
+                            ? send(definition, service, run.started())
+                            : host.syncRestorable(definition, service, Call.within(RUN_TIMEOUT));
                 case TIER -> tier(group, service, run.started());
             };
             return new ServiceRun(self, run.started(), Optional.of(clock.instant()), Outcome.DONE, text);
@@ -199,7 +200,8 @@ final class ServiceRunner {
     }
 
     /** Sends the changes since the newest common snapshot, whichever appliance sent it. */
-    private String send(String group, AutoService service, Instant at) throws HostException {
+    private String send(GroupDefinition definition, AutoService service, Instant at) throws HostException {
+        String group = definition.name();
         Call call = Call.within(RUN_TIMEOUT);
         List<String> here = AutoRules.own(service, host.snapshots(group, service, call));
         List<String> there = AutoRules.own(service, host.sent(group, service, call));
@@ -210,8 +212,7 @@ final class ServiceRunner {
             }
         }
         String name = AutoRules.snapshot(service, there, at);
-        host.snapshot(group, service, name, call);
-        host.send(group, service, name, since, call);
+        List<String> remarks = host.sendRestorable(definition, service, name, since, call);
         if (since.isPresent()) {
             host.removeSnapshot(group, service, since.get(), call);
         }
@@ -222,7 +223,8 @@ final class ServiceRunner {
         }
         return name
                 + since.map(s -> ", incremental since " + s).orElse(", full copy")
-                + (gone.isEmpty() ? "" : "; removed from the destination: " + String.join(", ", gone));
+                + (gone.isEmpty() ? "" : "; removed from the destination: " + String.join(", ", gone))
+                + remarks.stream().map(remark -> "; " + remark).collect(Collectors.joining());
     }
 
     private String tier(String group, AutoService service, Instant now) throws HostException {

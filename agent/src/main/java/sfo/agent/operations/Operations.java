@@ -43,6 +43,8 @@ public interface Operations {
 
     BackupOperations backups();
 
+    SiteRestoreOperations siteRestores();
+
     MonitoringOperations monitoring();
 
     AlertOperations alerts();

@@ -1,6 +1,7 @@
 package sfo.agent.operations;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
@@ -21,4 +22,8 @@ public interface ServiceOperations {
 
     /** Lets the service write to a destination that holds another volume's data. */
     CompletionStage<Answer> adoptDestination(String group, String name, boolean acceptLoss, Requests.Operator by);
+
+    /** Changes the options of a sync that are present. */
+    CompletionStage<Answer> setCopyOptions(
+            String group, String name, Optional<Integer> keepDeleted, Optional<Boolean> secrets, Requests.Operator by);
 }

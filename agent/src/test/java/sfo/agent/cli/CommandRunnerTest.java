@@ -813,6 +813,7 @@ class CommandRunnerTest {
             Map.entry("share reopen", "g1"),
             Map.entry("share end-grace", "g1"),
             Map.entry("auto adopt", "g1 nightly"),
+            Map.entry("auto set", "g1 nightly --secrets"),
             Map.entry("cdp convert", "tank"),
             Map.entry("cdp destroy", "tank"),
             Map.entry("backup now", ""),
@@ -887,7 +888,7 @@ class CommandRunnerTest {
     }
 
     static Stream<String> everyVerbThatEnds() {
-        // watch has no end; apply, target import, support-bundle and user passwd need files and have their own
+        // watch has no end; apply, restore, target import, support-bundle and user passwd need files and have their own
         // tests; the others need no agent
         Set<String> apart = Set.of(
                 "watch",
@@ -899,6 +900,7 @@ class CommandRunnerTest {
                 "help",
                 "version",
                 "apply",
+                "restore",
                 "target import",
                 "support-bundle",
                 "user passwd");

@@ -33,6 +33,7 @@ import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.SharedSettingsOperations;
 import sfo.agent.operations.SnapshotOperations;
+import sfo.agent.operations.SiteRestoreOperations;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.UnitOperations;
@@ -656,6 +657,11 @@ public final class FakeOperations
     }
 
     @Override
+    public SiteRestoreOperations siteRestores() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
     public BackupOperations backups() {
         return this;
     }
@@ -705,6 +711,12 @@ public final class FakeOperations
     public CompletionStage<Answer> importTarget(
             String group, IscsiTarget target, Optional<Path> secret, Requests.Operator by) {
         return act(target, by);
+    }
+
+    @Override
+    public CompletionStage<Answer> setCopyOptions(
+            String g, String n, Optional<Integer> days, Optional<Boolean> secrets, Requests.Operator by) {
+        return act("set copy options " + g + "/" + n + " " + days + " " + secrets, by);
     }
 
     @Override

@@ -53,8 +53,12 @@ public final class StandaloneFile {
      * @throws SettingsErrors with every problem of the file, and those that {@code read} has noted
      */
     public static <T> T read(Path file, Function<Section, T> read) {
+        return read(file, new StandaloneFile(file).text(), read);
+    }
+
+    /** Reads text that is not stored. {@code file} names it in problems. */
+    public static <T> T read(Path file, String text, Function<Section, T> read) {
         StandaloneFile reader = new StandaloneFile(file);
-        String text = reader.text();
         reader.checkTokens(text);
         reader.throwProblems();
         T result = read.apply(new Section(file, "", reader.parse(text).root(), reader.problems));

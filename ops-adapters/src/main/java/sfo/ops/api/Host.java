@@ -41,6 +41,11 @@ public interface Host {
 
     default VolumeSnapshots snapshots() throws HostException {
         throw new HostException("this host has no snapshots");
+}
+
+    /** Empty if this host cannot restore off-site copies. */
+    default Optional<SiteCopies> siteCopies() {
+        return Optional.empty();
     }
 
     default Restores restores() {

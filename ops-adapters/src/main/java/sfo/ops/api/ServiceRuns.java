@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.ServiceHistory;
 
 /**
@@ -83,6 +84,20 @@ public interface ServiceRuns {
 
     /** Updates the destination with rsync, and returns a summary for the operator. */
     String sync(String group, AutoService service, Call call) throws HostException;
+
+    /** Like {@link #sync}, but also stores what a restore needs. The summary names what the copy lacks. */
+    default String syncRestorable(GroupDefinition group, AutoService service, Call call) throws HostException {
+        return sync(group.name(), service, call);
+    }
+
+    /** Takes the snapshot and sends it with what a restore needs. Returns remarks on the copy's contents. */
+    default List<String> sendRestorable(
+            GroupDefinition group, AutoService service, String name, Optional<String> since, Call call)
+            throws HostException {
+        snapshot(group.name(), service, name, call);
+        send(group.name(), service, name, since, call);
+        return List.of();
+    }
 
     /**
      * Up to {@code most} matching files, excluding the agent's own. {@code fits} sees only files that are old and large

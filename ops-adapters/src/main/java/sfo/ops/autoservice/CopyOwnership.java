@@ -9,6 +9,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.SiteCopies;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.AutoService;
@@ -23,6 +24,7 @@ final class CopyOwnership {
      */
     private static final String INHERITED = ".inherited";
 
+    private final Exec exec;
     private final Place place;
     private final Copying copying;
     private final DestinationMarks marks;
@@ -32,6 +34,7 @@ final class CopyOwnership {
     private final String mark;
 
     CopyOwnership(Exec exec, Place place, String group, AutoService service, VolumeIdentity identity) {
+        this.exec = exec;
         this.place = place;
         this.copying = new Copying(exec, place);
         this.marks = new DestinationMarks(exec, Destination.parse(service.destination()));
@@ -52,6 +55,10 @@ final class CopyOwnership {
             requireRestoreFinished(call);
             return true;
         }
+        if (!found.isEmpty() && isRestoredFromDestination(call)) {
+            adopt(true, call);
+            return true;
+        }
         if (found.isEmpty() && !inherited && marks.hasData(call)) {
             throw refusal(group, service, "contains files that this volume did not write");
         }
@@ -60,6 +67,21 @@ final class CopyOwnership {
                     group, service, "is the copy of another volume or directory (" + String.join(", ", found) + ")");
         }
         return false;
+    }
+
+    /** Whether the volume was restored in full from this service's copy, and no sync has updated the copy since. */
+    private boolean isRestoredFromDestination(Call call) throws HostException {
+        List<String> restored = RestoreMark.read(place.root(group, service.volume()))
+                .filter(it -> it.content() == SiteCopies.Content.FINISHED)
+                .map(RestoreMark::copies)
+                .orElse(List.of());
+        return service.kind() == AutoService.Kind.SYNC
+                && !restored.isEmpty()
+                && new RsyncCopy(exec, Destination.parse(service.destination()))
+                        .manifest(RsyncCopy.META + "/" + RsyncCopy.MANIFEST, call)
+                        .filter(copy -> restored.contains(copy.digest())
+                                && copy.service().path().equals(service.path()))
+                        .isPresent();
     }
 
     void mark(Call call) throws HostException {

@@ -31,7 +31,7 @@ import sfo.protocol.model.Destination;
  */
 final class Copying {
     /** Directories that are never copied: the agent's state, which includes users and secrets, and the snapshots. */
-    private static final List<String> OWN = List.of(".sfo", SnapshotVolume.FOLDER);
+    static final List<String> OWN = List.of(".sfo", SnapshotVolume.FOLDER);
     /** The directory of LUN files, whose copy is useless if it is taken while initiators write. */
     private static final String LUNS = "luns";
 
@@ -39,7 +39,7 @@ final class Copying {
             Stream.concat(OWN.stream(), Stream.of(LUNS)).toList();
 
     /** The agent's hard links to LUN files. A nested subvolume or dataset has its own. */
-    private static final String LUN_LINKS = ".sfo/luns";
+    static final String LUN_LINKS = ".sfo/luns";
 
     /** An itemized change that deletes or overwrites something. */
     private static final Pattern LOSS = Pattern.compile("^(\\*deleting|[<>]f)");
@@ -115,34 +115,53 @@ final class Copying {
         }
     }
 
-    /** Copies from a temporary snapshot if the file system has snapshots, so that the copy is consistent. */
+    /** Reads a volume, from the root of its snapshot if there is one. */
+    @FunctionalInterface
+    interface SnapshotReader {
+        String read(Optional<Path> snapshot) throws HostException;
+    }
+
     String sync(String group, AutoService service, Call call) throws HostException {
+        return withSnapshot(group, service, call, snapshot -> transfer(group, service, snapshot, List.of(), call));
+    }
+
+    /** Takes a temporary snapshot if the file system shows snapshots as directories. */
+    String withSnapshot(String group, AutoService service, Call call, SnapshotReader reader) throws HostException {
         check(group, service);
         String moment = ".sync-" + service.name();
         SnapshotVolume volume = place.snapshots(group, service.volume()).orElse(null);
         Path folder = volume == null ? null : volume.folder(moment).orElse(null);
         if (volume == null || folder == null) {
-            return sync(service, source(group, service), tree(group, service, call), OWN_AND_LUNS, call);
+            return reader.read(Optional.empty());
         }
         if (Files.exists(folder)) {
             volume.remove(moment, call); // Left by an interrupted run.
         }
         volume.take(moment, call);
         try {
-            return sync(service, folder.resolve(service.path()), tree(group, service, call), OWN, call);
+            return reader.read(Optional.of(folder));
         } finally {
             volume.remove(moment, call);
         }
     }
 
-    private String sync(AutoService service, Path from, SourceTree tree, List<String> excluded, Call call)
+    /** The service's directory in a snapshot. Links are resolved on the volume, so that none leads back to the live files. */
+    Path sourceIn(Path snapshot, String group, AutoService service, Call call) throws HostException {
+        return snapshot.resolve(tree(group, service, call).directory());
+    }
+
+    /** Updates the files at the destination. Without a snapshot, it leaves the LUNs out. */
+    String transfer(String group, AutoService service, Optional<Path> snapshot, List<String> options, Call call)
             throws HostException {
+        Path from = snapshot.isPresent() ? sourceIn(snapshot.get(), group, service, call) : source(group, service);
         Destination to = Destination.parse(service.destination());
         Rsync rsync = new Rsync(exec, to, place.keepsOwners());
         long files = 0;
         long bytes = 0;
-        for (List<String> argv : transfers(service, from, tree, excluded)) {
-            argv.add(0, "--stats");
+        for (List<String> argv :
+                transfers(service, from, tree(group, service, call), snapshot.isPresent() ? OWN : OWN_AND_LUNS)) {
+            argv.addAll(0, options);
+            argv.addAll(0, List.of("--stats", "--sparse"));
             String stats = rsync.run(argv, call);
             files += number(stats, "Number of (?:regular )?files transferred");
             bytes += number(stats, "Total transferred file size");
@@ -155,13 +174,11 @@ final class Copying {
 
     /** How many files and directories at the destination a sync would delete or overwrite now. */
     long countLosses(String group, AutoService service, Call call) throws HostException {
-        boolean withLuns = place.snapshots(group, service.volume())
-                .flatMap(volume -> volume.folder(service.name()))
-                .isPresent();
+        List<String> options = new RsyncCopy(exec, Destination.parse(service.destination())).ownerOptions(call);
         Rsync rsync = new Rsync(exec, Destination.parse(service.destination()), false);
         long lost = 0;
-        for (List<String> argv :
-                transfers(service, source(group, service), tree(group, service, call), withLuns ? OWN : OWN_AND_LUNS)) {
+        for (List<String> argv : transfers(service, source(group, service), tree(group, service, call), OWN)) {
+            argv.addAll(0, options);
             argv.addAll(0, List.of("--dry-run", "--existing", "--no-hard-links", "--out-format=%i"));
             lost += rsync.run(argv, call).lines().filter(LOSS.asPredicate()).count();
         }

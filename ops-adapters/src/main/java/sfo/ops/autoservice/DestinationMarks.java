@@ -46,7 +46,7 @@ final class DestinationMarks {
                 .anyMatch(path -> !NOT_DATA.contains(path.split("/", 2)[0]));
     }
 
-    private List<String> list(List<String> filters, Call call) throws HostException {
+    List<String> list(List<String> filters, Call call) throws HostException {
         Exec.Output listing = rsync.attempt(with(filters, "--list-only", "--", target), "", call);
         if (listing.ok()) {
             return paths(LISTED, listing.out());
@@ -64,10 +64,10 @@ final class DestinationMarks {
         List<String> options = new ArrayList<>(List.of("--include=/.sfo/", "--include=/" + DIRECTORY));
         with(replaced, mark).forEach(name -> options.add("--include=/" + DIRECTORY + name));
         options.add("--exclude=*");
-        upload(List.of(mark), replaced.isEmpty() ? options : with(options, "--delete"), call);
+        upload(List.of(DIRECTORY + mark), replaced.isEmpty() ? options : with(options, "--delete"), call);
     }
 
-    private String upload(List<String> marks, List<String> options, Call call) throws HostException {
+    String upload(List<String> directories, List<String> options, Call call) throws HostException {
         try {
             Path scratch = Files.createTempDirectory("sfo-marks-");
             try {
@@ -75,8 +75,8 @@ final class DestinationMarks {
                 Files.createDirectories(tree.resolve(DIRECTORY));
                 // A restore copies this mode to the volume's own .sfo.
                 RunFiles.folder(tree.resolve(".sfo"), "rwx------");
-                for (String mark : marks) {
-                    Files.createDirectory(tree.resolve(DIRECTORY + mark));
+                for (String directory : directories) {
+                    Files.createDirectory(tree.resolve(directory));
                 }
                 return rsync.run(
                         with(options, "--no-perms", "--no-owner", "--no-group", "--no-times", "--", tree + "/", target),

@@ -26,6 +26,7 @@ final class Gate {
     private final Path folder;
     private final Exec exec;
     private final Place place;
+    private final SyncViews views;
     /** The number of running actions, by tag. */
     private final Map<String, Integer> inside = new HashMap<>();
 
@@ -36,7 +37,8 @@ final class Gate {
     }
 
     /** @param folder a directory that is cleared at boot */
-    Gate(Path folder, Exec exec, Place place) {
+    Gate(Path folder, Exec exec, Place place, SyncViews views) {
+        this.views = views;
         this.folder = folder;
         this.exec = exec;
         this.place = place;
@@ -142,6 +144,7 @@ final class Gate {
             call.check("stopping auto-service " + service.name());
             exec.endOrphans(tag, call);
         }
+        views.close(group, service, call);
         if (service.kind() == AutoService.Kind.SNAP) {
             Optional<? extends Snapshots> snapshots = place.anySnapshots(group, service.volume());
             if (snapshots.isPresent()) {

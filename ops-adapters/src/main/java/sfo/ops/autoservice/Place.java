@@ -30,4 +30,9 @@ public interface Place {
 
     /** Whether files keep owner, access lists and extended attributes when they are copied. */
     boolean keepsOwners();
+
+    /** The other file systems that are mounted inside the volume, relative to its root. */
+    default List<String> foreignMounts(String group, String volume) throws HostException {
+        return List.of();
+    }
 }

@@ -44,6 +44,12 @@ final class Rsync {
         }
     }
 
+    /** For a caller that flushes the whole file system afterwards. */
+    Rsync withoutFsync() {
+        fsync = false;
+        return this;
+    }
+
     /** False once either end has rejected {@code --fsync}. */
     boolean fsyncs() {
         return fsync;
@@ -52,6 +58,33 @@ final class Rsync {
     /** Returns the standard output. Files that vanish during the transfer are not an error. */
     String run(List<String> arguments, Call call) throws HostException {
         return checked(attempt(arguments, "", call));
+    }
+
+    /** Writes a sorted line for each directory and link, and for each file with its size and modification time. */
+    void list(List<String> arguments, Path into, Call call) throws HostException {
+        List<String> argv = new ArrayList<>(List.of("env", "TZ=UTC"));
+        argv.addAll(command);
+        argv.addAll(List.of(
+                "--list-only",
+                "--no-one-file-system",
+                "--no-hard-links",
+                "--no-links",
+                "--no-motd",
+                "--no-human-readable"));
+        argv.addAll(arguments);
+        checked(exec.pipe(
+                call,
+                argv,
+                List.of(
+                        "sed",
+                        "-nE",
+                        "-e",
+                        "s/^-\\S{9} +(\\S+ \\S+ \\S+) (.*)/\\2\\t\\1/w " + into,
+                        "-e",
+                        "t",
+                        "-e",
+                        "s/^([dl])\\S{9} +\\S+ \\S+ \\S+ (.*)/\\2\\t\\1/w " + into)));
+        exec.need(call, "sort", "-o", into.toString(), into.toString());
     }
 
     /** Copies files without replacing anything at the destination. */

@@ -2,9 +2,11 @@ package sfo.ops.autoservice;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
 
 /** A mounted volume whose file system can take and send snapshots, and checksums its data. */
@@ -28,6 +30,11 @@ public interface SnapshotVolume extends Snapshots {
         return List.of();
     }
 
+    /** See {@link CopyManifest#datasets}. */
+    default Map<String, String> mountedDatasets(Call call) throws HostException {
+        return Map.of();
+    }
+
     /** Validates the destination without contacting another host. */
     void check(Destination to, Call call) throws HostException;
 
@@ -40,6 +47,14 @@ public interface SnapshotVolume extends Snapshots {
      * @param since the common base of an incremental send; empty for a full send to an empty destination
      */
     void send(String name, Optional<String> since, Destination to, Call call) throws HostException;
+
+    /** Deletes directories from a snapshot that has not been sent yet. */
+    default void redact(String name, List<String> directories, Call call) throws HostException {
+        throw new HostException("the snapshots of this volume cannot be changed");
+    }
+
+    /** Attaches the manifest to a sent snapshot, if the snapshot's files cannot be read at the destination. */
+    default void describeSent(String name, CopyManifest manifest, Destination to, Call call) throws HostException {}
 
     void removeSent(String name, Destination to, Call call) throws HostException;
 

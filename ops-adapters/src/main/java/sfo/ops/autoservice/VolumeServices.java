@@ -21,7 +21,9 @@ import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.exec.Exec;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.plan.Resource.AutoServices;
 
@@ -33,6 +35,7 @@ public final class VolumeServices implements ServiceRuns {
     private final Gate gate;
     private final VolumeGuard guard;
     private final Copying copying;
+    private final RestorableSync restorable;
     private final Destinations destinations;
 
     /** @param run a directory that is cleared at boot */
@@ -41,9 +44,16 @@ public final class VolumeServices implements ServiceRuns {
     }
 
     public VolumeServices(Path run, Exec exec, Place place, VolumeGuard guard) {
-        this.guard = guard;
+        
+        this(run, exec, place, guard, SyncViews.NONE, run);
+    }
+
+    /** @param uploads a directory with room for a list of a volume's files */
+    public VolumeServices(Path run, Exec exec, Place place, VolumeGuard guard, SyncViews views, Path uploads) {
+        this.restorable = new RestorableSync(exec, place, views, uploads);
+this.guard = guard;
         this.place = place;
-        this.gate = new Gate(run, exec, place);
+        this.gate = new Gate(run, exec, place, views);
         this.copying = new Copying(exec, place);
         this.destinations = new Destinations(exec, place, gate);
     }
@@ -62,6 +72,7 @@ public final class VolumeServices implements ServiceRuns {
         if (service.destination().isEmpty()) {
             return;
         }
+        RestoreMark.requireWhole(place.root(group, service.volume()));
         Destination to = Destination.parse(service.destination());
         if (to.isStream()) {
             need(group, service).check(to, call);
@@ -232,6 +243,20 @@ public final class VolumeServices implements ServiceRuns {
     @Override
     public String sync(String group, AutoService service, Call call) throws HostException {
         return exclusively(group, service, call, tagged -> copying.sync(group, service, tagged));
+    }
+
+    @Override
+    public String syncRestorable(GroupDefinition group, AutoService service, Call call) throws HostException {
+        return exclusively(group.name(), service, call, tagged -> restorable.sync(group, service, tagged));
+    }
+
+    @Override
+    public List<String> sendRestorable(
+            GroupDefinition group, AutoService service, String name, Optional<String> since, Call call)
+            throws HostException {
+        CopyManifest manifest = gate.pass(group.name(), service, call, tagged -> restorable.describeStream(group, service, need(group.name(), service), tagged));
+snapshot(group.name(), service, name, call);
+return gate.pass(group.name(), service, call, tagged -> restorable.send(manifest, need(group.name(), service), name, since, tagged));
     }
 
     @Override

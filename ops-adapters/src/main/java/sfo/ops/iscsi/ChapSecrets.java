@@ -12,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
@@ -59,6 +60,16 @@ public final class ChapSecrets {
         }
         throw new HostException("the secret of CHAP user " + user + " was not found on volumes " + mounts
                 + "; to set a new secret, run: sfo target set GROUP TARGET --chap-user NAME --chap-secret FILE");
+    }
+
+    /** Gives a user without a secret one that nobody knows, and returns whether it did. */
+    public static boolean lockIfMissing(String user, Collection<Path> mounts) throws HostException {
+        boolean missing = mounts.stream()
+                .allMatch(mount -> Files.notExists(mount.resolve(FOLDER).resolve(user)));
+        if (missing) {
+            keep(user, UUID.randomUUID().toString(), mounts);
+        }
+        return missing;
     }
 
     /** Stores the secret durably on each of the volumes. */

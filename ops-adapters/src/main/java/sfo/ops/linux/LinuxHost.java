@@ -28,9 +28,11 @@ import sfo.ops.api.LifeProbe;
 import sfo.ops.api.LunFiles;
 import sfo.ops.api.Restores;
 import sfo.ops.api.ServiceRuns;
+import sfo.ops.api.SiteCopies;
 import sfo.ops.api.StartChecks;
 import sfo.ops.api.UserAccounts;
 import sfo.ops.api.VolumeSnapshots;
+import sfo.ops.autoservice.RestoreMark;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.drill.AfterDrills;
 import sfo.ops.drill.ReplicaDrills;
@@ -50,6 +52,8 @@ import sfo.ops.network.Namespace;
 import sfo.ops.network.Network;
 import sfo.ops.network.gate.AddressGate;
 import sfo.ops.network.gate.NetworkChecks;
+import sfo.ops.offsite.MountedViews;
+import sfo.ops.offsite.VolumeRestores;
 import sfo.ops.restore.RestoreGuards;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.UnitAdapter;
@@ -81,6 +85,7 @@ import sfo.ops.volume.fs.FileSystemCheck;
 import sfo.ops.volume.fs.FileSystemMount;
 import sfo.ops.volume.fs.MountedVolumes;
 import sfo.ops.volume.fs.PoolImport;
+import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.qemu.QemuMirror;
 import sfo.ops.volume.shared.SharedDisk;
 import sfo.ops.volume.snapshot.SnapshotMirror;
@@ -121,6 +126,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final LunFiles lunFiles;
     private final VolumeServices services;
     private final HostSnapshots volumeSnapshots;
+    private final SiteCopies siteCopies;
     private final FenceAgents fences;
     private final StorageScanner found;
     private final OfflineResources offline;
@@ -222,7 +228,18 @@ public final class LinuxHost implements Host, AutoCloseable {
                 new LinuxSnapshotAccess(exec, this::mountPoint, offline::areCurrent),
                 settings.data().resolve("restoring"),
                 faults);
-        services = new VolumeServices(settings.run().resolve("auto"), exec, mounted, volumeSnapshots);
+        MountedViews views = new MountedViews(
+                exec,
+                this::mountPoint, mirror::copyOfPrimary,
+                settings.data().resolve("sync"),
+                settings.run().resolve("sync"));
+        services = new VolumeServices(
+                settings.run().resolve("auto"),
+                exec,
+                mounted,
+                volumeSnapshots, views,
+                settings.data().resolve("sync"));
+        siteCopies = new VolumeRestores(exec, new Zfs(exec, List.of()), mounted, settings.appliance());
         families.put("auto-service", List.of(services.adapter()));
         fences = new FenceAgents(exec, settings.peers());
         found = new StorageScanner(exec, ownMirror.records());
@@ -262,6 +279,11 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public Mirror mirror() {
         return mirror;
+    }
+
+    @Override
+    public Optional<SiteCopies> siteCopies() {
+        return Optional.of(siteCopies);
     }
 
     @Override
@@ -418,6 +440,9 @@ public final class LinuxHost implements Host, AutoCloseable {
         List<Reason> found = new ArrayList<>(network.hostLinkFaults(group, settings.appliance()));
         found.addAll(restores.report(group, offline.report(group, mounts(group))));
         found.addAll(NfsFindings.ofServer(servers, group.name()));
+        mounts(group)
+                .forEach((volume, root) -> VolumeRestores.unfinished(group.name(), volume, Path.of(root))
+                        .ifPresent(found::add));
         for (String unit : group.units()) {
             units.outage(group.name(), unit, call).ifPresent(found::add);
         }
@@ -455,6 +480,9 @@ public final class LinuxHost implements Host, AutoCloseable {
     public void prepareShares(GroupDefinition group, List<Share> shares, boolean mounted) throws HostException {
         ShareChecks.validate(group, shares, mounts(group));
         if (mounted) {
+            for (String volume : shares.stream().map(Share::volume).distinct().toList()) {
+                RestoreMark.requireWhole(mountPoint(group.name(), volume));
+            }
             ShareChecks.requireDirectories(
                     shares, mounts(group), group.byKernel().contains(KernelServer.NFS));
         }

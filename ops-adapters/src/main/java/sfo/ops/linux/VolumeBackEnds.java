@@ -165,6 +165,13 @@ public final class VolumeBackEnds implements Mirror {
                 : new ReplicaCopy(own, group, volume, scratch, run);
     }
 
+    /** Like {@link #copy}, for a volume that is served here. */
+    public PointInTimeCopy copyOfPrimary(String group, Volume volume, Path scratch, Path run) {
+        return volume.managedDrbd().isPresent()
+                ? drbd.copyOfPrimary(group, volume, scratch, run)
+                : ReplicaCopy.ofPrimary(own, group, volume, scratch, run);
+    }
+
     /** Snapshots of a volume's blocks, if its engine takes any. */
     public Optional<Snapshots> snapshots(String group, String volume) throws HostException {
         Optional<Snapshots> managed = drbd.snapshots(group, volume);

@@ -7,6 +7,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -23,6 +24,8 @@ import java.util.stream.Stream;
  * @param deletes whether a sync also deletes files at the destination
  * @param selection the files that a tier moves
  * @param since when the service was created or last enabled; runs that were due earlier do not count as missed
+ * @param keepDeleted the days for which an rsync destination keeps deleted and overwritten files; empty if never chosen
+ * @param secrets whether a sync copies passwords and CHAP secrets; empty for the default of {@link #copiesSecrets}
  */
 public record AutoService(
         String name,
@@ -36,7 +39,12 @@ public record AutoService(
         boolean deletes,
         Selection selection,
         boolean enabled,
-        Instant since) {
+        Instant since,
+        Optional<Integer> keepDeleted,
+        Optional<Boolean> secrets) {
+    /** The default of {@link #keepDeleted} for a new service that deletes. */
+    public static final int KEEP_DELETED_DAYS = 30;
+
     /** The timestamp in a snapshot's name. It sorts chronologically. */
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
@@ -94,7 +102,41 @@ public record AutoService(
         }
     }
 
+    /** The constructor of version 0.2.0, kept for compatibility. */
+    public AutoService(
+            String name,
+            Kind kind,
+            String volume,
+            String schedule,
+            String zone,
+            Retention retention,
+            String path,
+            String destination,
+            boolean deletes,
+            Selection selection,
+            boolean enabled,
+            Instant since) {
+        this(
+                name,
+                kind,
+                volume,
+                schedule,
+                zone,
+                retention,
+                path,
+                destination,
+                deletes,
+                selection,
+                enabled,
+                since,
+                Optional.empty(),
+                Optional.empty());
+    }
+
     public AutoService {
+        keepDeleted = Objects.requireNonNullElse(keepDeleted, Optional.empty());
+        secrets = Objects.requireNonNullElse(secrets, Optional.empty());
+        atLeast("days to keep deleted files", keepDeleted.orElse(0));
         Names.name("auto-service", name);
         Names.name("volume", volume);
         Names.path(path);
@@ -116,6 +158,21 @@ public record AutoService(
                     "destination or path",
                     destination + path,
                     "no value; only --sync and --tier services have a destination or path");
+        }
+        if (keepDeleted.isPresent() && (kind != Kind.SYNC || streams)) {
+            throw new Invalid(
+                    "--keep-deleted",
+                    keepDeleted.get(),
+                    "no value; it applies only to a --sync with rsync. For snapshots and streams, use --keep-days");
+        }
+        if (secrets.isPresent() && kind != Kind.SYNC) {
+            throw new Invalid("kind", kind, "SYNC, because --secrets applies only to --sync services");
+        }
+        if (!secrets.orElse(true) && Destination.parse(destination).kind() == Destination.Kind.ZFS) {
+            throw new Invalid(
+                    "destination",
+                    destination,
+                    "an rsync destination, because a ZFS stream cannot leave the volume's secrets out");
         }
         if (deletes && kind != Kind.SYNC) {
             throw new Invalid("kind", kind, "SYNC, because --delete applies only to --sync services");
@@ -155,7 +212,55 @@ public record AutoService(
     /** A copy that is enabled or disabled as of {@code at}. */
     public AutoService enabled(boolean is, Instant at) {
         return new AutoService(
-                name, kind, volume, schedule, zone, retention, path, destination, deletes, selection, is, at);
+                name,
+                kind,
+                volume,
+                schedule,
+                zone,
+                retention,
+                path,
+                destination,
+                deletes,
+                selection,
+                is,
+                at,
+                keepDeleted,
+                secrets);
+    }
+
+    /** A copy in which the options that are present replace the current ones. */
+    public AutoService withCopyOptions(Optional<Integer> days, Optional<Boolean> withSecrets) {
+        return new AutoService(
+                name,
+                kind,
+                volume,
+                schedule,
+                zone,
+                retention,
+                path,
+                destination,
+                deletes,
+                selection,
+                enabled,
+                since,
+                days.or(() -> keepDeleted),
+                withSecrets.or(() -> secrets));
+    }
+
+    /** A copy with the defaults of a new service, which differ from those of a service that an earlier release created. */
+    public AutoService withNewDefaults() {
+        return withCopyOptions(
+                keepDeleted.or(() -> deletes ? Optional.of(KEEP_DELETED_DAYS) : Optional.empty()),
+                secrets.or(() -> syncsTo(Destination.Kind.BTRFS) ? Optional.of(false) : Optional.empty()));
+    }
+
+    public boolean syncsTo(Destination.Kind type) {
+        return kind == Kind.SYNC && Destination.parse(destination).kind() == type;
+    }
+
+    /** Unless the operator has chosen, a stream contains the volume's secrets and an rsync copy does not. */
+    public boolean copiesSecrets() {
+        return secrets.orElse(syncsTo(Destination.Kind.BTRFS) || syncsTo(Destination.Kind.ZFS));
     }
 
     private static void atLeast(String what, long value) {

@@ -51,6 +51,8 @@ public enum Feature {
     SHORT_LEASE,
     /** The agent stores and applies {@link Durability#CLIENT} and {@link Durability#OPTION}. */
     CLIENT_DURABILITY,
+    /** The agent stores and applies {@link AutoService#keepDeleted} and {@link AutoService#secrets}. */
+    COPY_OPTIONS,
     /** The agent accepts {@link ContinuousShares#OPTION}. */
     CONTINUOUS_SHARES,
     /** The agent finishes an interrupted restore, and replicates manual snapshots. */

@@ -580,6 +580,42 @@ public enum ReasonCode {
             "A member has too little space for the snapshot images that a new service keeps",
             "Free up space, keep fewer snapshots, or use btrfs or ZFS",
             Weight.WARNS),
+    COPY_KEEPS_NOTHING(
+            Area.AUTO_SERVICES,
+            "A sync with `--delete` also removes the only other copy of a deleted file",
+            "Use `sfo auto set --keep-deleted`",
+            Weight.WARNS),
+    COPY_OMITS(
+            Area.AUTO_SERVICES,
+            "A copy or a restore leaves something out, such as passwords",
+            "Follow the advice in the message",
+            Weight.WARNS),
+    COPY_HAS_SECRETS(
+            Area.AUTO_SERVICES,
+            "A stream contains the volume's passwords and CHAP secrets",
+            "Protect the destination, or use rsync",
+            Weight.WARNS),
+    COPY_UNUSABLE(
+            Area.AUTO_SERVICES,
+            "The copy cannot be read, has no valid description or belongs to another group",
+            "See [Restoring data](../operate/restoring.md)",
+            Weight.BLOCKS),
+    COPY_INCOMPLETE(
+            Area.AUTO_SERVICES,
+            "The copy is damaged, was interrupted or lacks a volume or a LUN",
+            "Use another copy, or `sfo restore --accept-loss`",
+            Weight.BLOCKS,
+            Weight.WARNS),
+    RESTORE_TARGET_IN_USE(
+            Area.AUTO_SERVICES,
+            "The group or its data is not an unfinished restore of this copy",
+            "Restore on other appliances",
+            Weight.BLOCKS),
+    RESTORE_UNFINISHED(
+            Area.AUTO_SERVICES,
+            "A restore from an off-site copy is running or was interrupted",
+            "Wait, or repeat `sfo restore`",
+            Weight.WARNS),
     AUTO_SUSPENDED(
             Area.AUTO_SERVICES,
             "The destination appliance is unreachable, or the time zone is unknown",

@@ -95,6 +95,11 @@ public final class ApplyPlan {
         return name;
     }
 
+    /** The group as the steps would leave it. */
+    public GroupDefinition outcome() {
+        return draft;
+    }
+
     public List<Difference> differences() {
         return List.copyOf(differences);
     }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -18,6 +19,12 @@ final class Entry {
         if (!EMPTY.contains(value)) {
             values.put(key, value instanceof Enum<?> constant ? word(constant) : value);
         }
+        return this;
+    }
+
+    /** Also stores 0 and false, which differ from an absent value. */
+    Entry putIfPresent(String key, Optional<?> value) {
+        value.ifPresent(it -> values.put(key, it));
         return this;
     }
 

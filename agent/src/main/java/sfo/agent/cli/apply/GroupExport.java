@@ -179,6 +179,8 @@ public final class GroupExport {
                 .put("path", service.path())
                 .put("to", service.destination())
                 .put("delete", service.deletes())
+                .putIfPresent("keep-deleted", service.keepDeleted())
+                .putIfPresent("secrets", service.secrets())
                 .put("pattern", service.selection().pattern())
                 .put("older-than", service.selection().days())
                 .put("larger-than", Entry.size(service.selection().bytes()))

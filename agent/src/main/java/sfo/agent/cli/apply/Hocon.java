@@ -16,7 +16,7 @@ final class Hocon {
     static String document(Map<String, ?> entries) {
         StringBuilder text = new StringBuilder();
         entries.forEach((key, value) -> {
-            if (value instanceof List<?> list && list.get(0) instanceof Map) {
+            if (value instanceof List<?> list && !list.isEmpty() && list.get(0) instanceof Map) {
                 text.append("\n" + key + " = [\n");
                 list.forEach(element -> text.append("  " + line(element) + "\n"));
                 text.append("]\n");

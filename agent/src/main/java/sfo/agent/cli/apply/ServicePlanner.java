@@ -36,6 +36,12 @@ record ServicePlanner(ApplyPlan plan) {
         String path = Values.text(object, "path");
         String to = Values.text(object, "to");
         boolean deletes = Values.flag(object, "delete").orElse(false);
+        // These keep their values if they are omitted, because the defaults depend on the age of the service.
+        Optional<AutoService> same = existing.filter(
+                service -> service.destination().equals(to) && kind.equals(Optional.of(service.kind())));
+        Optional<Integer> keepDeleted =
+                Values.number(object, "keep-deleted").or(() -> same.flatMap(AutoService::keepDeleted));
+        Optional<Boolean> secrets = Values.flag(object, "secrets").or(() -> same.flatMap(AutoService::secrets));
         String pattern = Values.text(object, "pattern");
         int olderThan = Values.number(object, "older-than").orElse(0);
         long largerThan = object.value("larger-than", Sizes::file).orElse(0L);
@@ -56,7 +62,9 @@ record ServicePlanner(ApplyPlan plan) {
                                 deletes,
                                 new AutoService.Selection(pattern, olderThan, largerThan),
                                 !disabled,
-                                plan.site.now()))));
+                                plan.site.now(),
+                                keepDeleted,
+                                secrets))));
     }
 
     private void change(Optional<AutoService> existing, AutoService wanted) {
@@ -82,6 +90,7 @@ record ServicePlanner(ApplyPlan plan) {
         Arguments create = new Arguments("auto create", plan.name, name).with(Entry.word(wanted.kind()), true);
         entry.values.keySet().removeAll(Set.of("name", "kind", "disabled"));
         entry.values.forEach(create::with);
+        create.with("no-secrets", !wanted.secrets().orElse(true));
         plan.run(create);
         if (!wanted.enabled()) {
             plan.run(new Arguments("auto disable", plan.name, name));

@@ -20,7 +20,7 @@ import sfo.protocol.model.Volume;
 /** Plans new and larger volumes. It never removes, erases or shrinks one. */
 record VolumePlanner(ApplyPlan plan) {
     /** The keys for storage that exists already, which are also the prefixes of its backing. */
-    private static final List<String> KINDS = List.of("drbd", "shared", "btrfs", "zfs");
+    static final List<String> KINDS = List.of("drbd", "shared", "btrfs", "zfs");
     /** The tolerance for comparing sizes, because a replication engine may round a volume's size. */
     private static final long ROUNDING = 1 << 20;
 

@@ -20,7 +20,9 @@ import sfo.agent.cli.render.MirrorTable;
 import sfo.agent.cli.render.Render;
 import sfo.agent.cli.render.Table;
 import sfo.agent.rules.definition.AutoRules;
+import sfo.agent.rules.offsite.CopyAdvice;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.control.Views.ServiceView;
@@ -31,6 +33,7 @@ import sfo.protocol.model.AutoService.Selection;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ServiceRun;
 
 @Command(
@@ -41,6 +44,7 @@ import sfo.protocol.model.ServiceRun;
             AutoCommands.ListVerb.class,
             AutoCommands.Show.class,
             AutoCommands.Create.class,
+            AutoCommands.Change.class,
             AutoCommands.Run.class,
             AutoCommands.Adopt.class,
             AutoCommands.Enable.class,
@@ -92,6 +96,38 @@ final class AutoCommands extends CommandGroup {
                 kinds.add(Kind.TIER);
             }
             return kinds;
+        }
+    }
+
+    static final class CopyOptions {
+        @Option(
+                names = "--keep-deleted",
+                paramLabel = "DAYS",
+                description =
+                        "Keep the files that a sync with rsync deletes or overwrites for DAYS days, in .sfo/deleted at the destination. Default for a new service with --delete: "
+                                + AutoService.KEEP_DELETED_DAYS + ".")
+        @Nullable
+        Integer days;
+
+        @Option(
+                names = "--secrets",
+                description = "Include password hashes, CHAP secrets and the domain account in a sync, unencrypted.")
+        boolean with;
+
+        @Option(
+                names = "--no-secrets",
+                description = "Leave them out, as a new service does by default. A ZFS stream cannot.")
+        boolean without;
+
+        Optional<Integer> keepDeleted() {
+            return Optional.ofNullable(days);
+        }
+
+        Optional<Boolean> secrets() {
+            if (with && without) {
+                throw new Session.Usage("expected either --secrets or --no-secrets");
+            }
+            return with || without ? Optional.of(with) : Optional.empty();
         }
     }
 
@@ -198,23 +234,24 @@ final class AutoCommands extends CommandGroup {
                 paramLabel = "DESTINATION",
                 description = "The destination for --sync or --tier: /DIRECTORY (must exist on every member),"
                         + " [USER@]HOST:/DIRECTORY (needs non-interactive SSH key login) or rsync://HOST/MODULE. A --sync"
-                        + " can also use incremental send streams, which include everything on the volume, even the agent's"
-                        + " own files: zfs://[USER@]HOST/POOL/DATASET (a new dataset) or btrfs://[USER@]HOST/DIRECTORY. Omit"
+                        + " can also use incremental send streams:"
+                        + " zfs://[USER@]HOST/POOL/DATASET (a new dataset) or btrfs://[USER@]HOST/DIRECTORY. Omit"
                         + " the host for a local stream destination.")
         String to = "";
 
         @Option(
                 names = "--path",
                 paramLabel = "DIRECTORY",
-                description =
-                        "Limit --sync or --tier to this directory of the volume. The agent's own files are never copied."
-                                + " LUN files are copied only by a --sync from btrfs.")
+                description = "Limit --sync or --tier to this directory of the volume.")
         String path = "";
 
         @Option(
                 names = "--delete",
                 description = "With --sync, delete files at the destination that no longer exist on the volume.")
         boolean deletes;
+
+        @picocli.CommandLine.Mixin
+        CopyOptions copy = new CopyOptions();
 
         @Option(
                 names = "--older-than",
@@ -259,10 +296,66 @@ final class AutoCommands extends CommandGroup {
                     deletes,
                     new Selection(pattern, olderThan, bytes),
                     true,
-                    session().now().truncatedTo(ChronoUnit.SECONDS));
+                    session().now().truncatedTo(ChronoUnit.SECONDS),
+                    copy.keepDeleted(),
+                    copy.secrets());
             AutoRules.with(definition, service);
-            return session()
+            Answer answer = create(definition, service.withNewDefaults());
+            // An older agent cannot store the new defaults, which must not make the command fail.
+            return answer.exit() == ExitCode.REFUSED
+                            && answer.reasons().stream().anyMatch(ReasonCode.UPGRADE_NEEDED::isOf)
+                    ? create(definition, service)
+                    : answer;
+        }
+
+        private Answer create(GroupDefinition definition, AutoService service) {
+            Answer answer = session()
                     .await(operations().services().createService(new Requests.NewService(group, service), operator()));
+            return answer.exit() != ExitCode.DONE
+                    ? answer
+                    : new Answer(
+                                    answer.exit(),
+                                    answer.text()
+                                            + keepsDeleted(service)
+                                                    .map(kept -> "\nThe destination keeps " + kept
+                                                            + ". It needs room for each version, also of a LUN.")
+                                                    .orElse(""),
+                                    answer.reasons(),
+                                    answer.body())
+                            .besides(CopyAdvice.forNew(definition, service));
+        }
+    }
+
+    private static Optional<String> keepsDeleted(AutoService service) {
+        return service.keepDeleted()
+                .filter(days -> days > 0)
+                .map(days -> "deleted and overwritten files for " + days + (days == 1 ? " day" : " days")
+                        + ", in .sfo/deleted");
+    }
+
+    @Command(
+            name = "set",
+            description = "Change what the copy of a sync service contains, and stop any run in progress.",
+            footer = {"", "Example: sfo auto set g1 offsite --keep-deleted 30 --secrets"})
+    static final class Change extends OnService {
+        @picocli.CommandLine.Mixin
+        CopyOptions copy = new CopyOptions();
+
+        @Override
+        protected Answer run() {
+            if (copy.keepDeleted().isEmpty() && copy.secrets().isEmpty()) {
+                throw new Session.Usage("expected --keep-deleted, --secrets or --no-secrets");
+            }
+            ServiceView view = found();
+            return session()
+                    .await(operations()
+                            .services()
+                            .setCopyOptions(
+                                    view.group(),
+                                    view.service().name(),
+                                    copy.keepDeleted(),
+                                    copy.secrets(),
+                                    operator()));
         }
     }
 
@@ -365,7 +458,10 @@ final class AutoCommands extends CommandGroup {
                         "destination",
                         s.destination() + (s.deletes() ? ", deletes files that no longer exist on the volume" : ""));
             }
-            keeps(s.retention()).ifPresent(text -> table.row("keeps", text));
+            if (s.kind() == Kind.SYNC) {
+                table.row("secrets", s.copiesSecrets() ? "included" : "left out");
+            }
+            keeps(s.retention()).or(() -> keepsDeleted(s)).ifPresent(text -> table.row("keeps", text));
             moves(s.selection()).ifPresent(text -> table.row("moves", text));
             if (v.state() == Views.ServiceState.ELSEWHERE) {
                 table.row("runs", "shown only on the active appliance");

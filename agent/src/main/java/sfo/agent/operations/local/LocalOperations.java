@@ -22,6 +22,7 @@ import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.SharedSettingsOperations;
 import sfo.agent.operations.SnapshotOperations;
+import sfo.agent.operations.SiteRestoreOperations;
 import sfo.agent.operations.TargetOperations;
 import sfo.agent.operations.TokenOperations;
 import sfo.agent.operations.UnitOperations;
@@ -37,6 +38,7 @@ import sfo.agent.operations.local.appliance.LocalPackages;
 import sfo.agent.operations.local.appliance.LocalPeers;
 import sfo.agent.operations.local.appliance.LocalTokens;
 import sfo.agent.operations.local.backup.LocalBackups;
+import sfo.agent.operations.local.backup.LocalSiteRestores;
 import sfo.agent.operations.local.failover.LocalDrills;
 import sfo.agent.operations.local.failover.LocalFailovers;
 import sfo.agent.operations.local.failover.LocalMoves;
@@ -73,6 +75,7 @@ public record LocalOperations(
         UnitOperations units,
         DrillOperations drills,
         BackupOperations backups,
+        SiteRestoreOperations siteRestores,
         MonitoringOperations monitoring,
         AlertOperations alerts,
         SharedSettingsOperations sharedSettings,
@@ -117,6 +120,7 @@ public record LocalOperations(
                 new LocalUnits(access),
                 new LocalDrills(part, access),
                 backups,
+                new LocalSiteRestores(part, access, agent.settings().data().resolve("site-restores")),
                 new LocalMonitoring(agent, part, access, health, appliance, services, backups),
                 alerts,
                 sharedSettings,

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import sfo.agent.rules.definition.SkipRules;
+import sfo.agent.rules.offsite.CopyAdvice;
 import sfo.agent.rules.readiness.ClientRules;
 import sfo.agent.rules.readiness.ExposureRules;
 import sfo.agent.rules.readiness.HostRules;
@@ -72,6 +73,7 @@ public final class SurveyRules {
         reasons.addAll(GroupViews.faults(known, self));
         reasons.addAll(HostRules.mtus(group, surveys));
         reasons.addAll(ExposureRules.of(group));
+        reasons.addAll(CopyAdvice.forCheck(group, surveys));
         reasons.addAll(NfsHandleRules.warnings(group));
         reasons.addAll(ClientRules.durability(group));
         reasons.addAll(ClientRules.overriddenDurability(group));

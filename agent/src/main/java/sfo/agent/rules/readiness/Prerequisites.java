@@ -157,6 +157,11 @@ public final class Prerequisites {
         if (group.targets().stream().flatMap(target -> target.luns().stream()).anyMatch(Lun::needsImportSupport)) {
             used.put(Feature.IMPORTED_LUNS, "the numbers and serials of imported LUNs");
         }
+        if (group.services().stream()
+                .anyMatch(service ->
+                        service.keepDeleted().isPresent() || service.secrets().isPresent())) {
+            used.put(Feature.COPY_OPTIONS, "--keep-deleted and --secrets for a sync");
+        }
         group.drills().ifPresent(schedule -> used.put(Feature.DRILLS, "scheduled drills"));
         group.units().forEach(unit -> used.put(Feature.UNITS, "the systemd units of a group"));
         if (!group.serverSettings().withNfs3Locks(false).equals(ServerSettings.DEFAULT)) {

@@ -3,6 +3,7 @@ package sfo.ops.volume.drbd;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Supplier;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -31,12 +32,7 @@ final class DrbdCopies {
                     throw new HostException("the replica of volume " + volume.name() + " is not up to date");
                 }
                 Path device = side.layer(volume).take(Use.DRILL, sizeOf(volume), scratch.resolve("changed"), call);
-                try {
-                    Files.createDirectories(run);
-                    Files.createSymbolicLink(disk(), device);
-                } catch (IOException e) {
-                    throw new HostException("cannot create " + disk() + ": " + e, e);
-                }
+                link(disk(), device);
             }
         }
 
@@ -90,6 +86,46 @@ final class DrbdCopies {
                 side.layer(volume).drop(Use.IMAGE, call);
                 DrbdFiles.delete(store());
             }
+        }
+    }
+
+    record ForSync(DrbdVolume side, Volume volume, Supplier<Path> mounted, Path scratch, Path run)
+            implements PointInTimeCopy {
+        @Override
+        public Path disk() {
+            return run.resolve("disk");
+        }
+
+        @Override
+        public void take(Call call) throws HostException {
+            var frozen = new FileSystemFreeze(side.freeze(), mounted);
+            link(disk(), frozen.during(call, () -> {
+                synchronized (side) {
+                    return side.layer(volume).take(Use.SYNC, sizeOf(volume), scratch.resolve("changed"), call);
+                }
+            }));
+        }
+
+        @Override
+        public String source() {
+            return "primary";
+        }
+
+        @Override
+        public void drop(Call call) throws HostException {
+            synchronized (side) {
+                DrbdFiles.delete(disk());
+                side.layer(volume).drop(Use.SYNC, call);
+            }
+        }
+    }
+
+    private static void link(Path link, Path device) throws HostException {
+        try {
+            Files.createDirectories(link.resolveSibling(""));
+            Files.createSymbolicLink(link, device);
+        } catch (IOException e) {
+            throw new HostException("cannot create " + link + ": " + e, e);
         }
     }
 

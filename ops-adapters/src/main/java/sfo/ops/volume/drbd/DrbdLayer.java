@@ -39,6 +39,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
     enum Use {
         DRILL,
         IMAGE,
+        SYNC,
         /** Includes DRBD's metadata, and can be written back. */
         OLDER
     }

@@ -176,6 +176,11 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         return data.resolve(group);
     }
 
+    /** Like {@link #copy}, for a volume that is served here. */
+    public PointInTimeCopy copyOfPrimary(String group, Volume volume, Path scratch, Path run) {
+        return new DrbdCopies.ForSync(side(group, volume.name()), volume, () -> managedDevice(volume), scratch, run);
+    }
+
     /** Block-level snapshots of a managed volume; empty for any other. */
     public Optional<Snapshots> snapshots(String group, String volume) throws HostException {
         DrbdVolume side = side(group, volume);

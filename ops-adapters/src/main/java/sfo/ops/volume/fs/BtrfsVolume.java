@@ -15,6 +15,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.exec.Exec;
+import sfo.ops.server.RunFiles;
 import sfo.protocol.model.Destination;
 
 /**
@@ -162,6 +163,16 @@ public final class BtrfsVolume implements SnapshotVolume {
                                     + name));
         }
         exec.need(call, command(to, "btrfs", "filesystem", "sync", to.text()), "");
+    }
+
+    @Override
+    public void redact(String name, List<String> directories, Call call) throws HostException {
+        exec.need(call, "btrfs", "property", "set", "-ts", path(name).toString(), "ro", "false");
+        for (String directory : directories) {
+            RunFiles.delete(path(name).resolve(directory));
+        }
+        exec.need(call, "btrfs", "filesystem", "sync", root.toString());
+        exec.need(call, "btrfs", "property", "set", "-ts", path(name).toString(), "ro", "true");
     }
 
     @Override

@@ -79,4 +79,16 @@ public final class MountedVolumes implements Place {
     public boolean keepsOwners() {
         return true;
     }
+
+    @Override
+    public List<String> foreignMounts(String group, String volume) throws HostException {
+        Path root = Mounts.real(root(group, volume));
+        String source = Mounts.at(root).map(Mounts.Mount::source).orElse("");
+        return Mounts.within(root).stream()
+                .filter(mount -> !mount.source().startsWith(source + "/")
+                        && !mount.source().startsWith(source + "@"))
+                .map(mount -> root.relativize(mount.point()).toString())
+                .filter(path -> !path.isEmpty() && !path.startsWith(".sfo/"))
+                .toList();
+    }
 }

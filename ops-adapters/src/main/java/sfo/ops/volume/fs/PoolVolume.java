@@ -4,12 +4,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.exec.Exec;
+import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
 
 /** A dataset of an imported ZFS pool with its descendants, or a whole pool with all its datasets. */
@@ -105,6 +108,15 @@ public final class PoolVolume implements SnapshotVolume {
     }
 
     @Override
+    public Map<String, String> mountedDatasets(Call call) throws HostException {
+        return children(call).stream()
+                .filter(child -> child.visible())
+                .collect(Collectors.toMap(
+                        child -> child.name().substring(root.length() + 1),
+                        child -> child.path().orElseThrow()));
+    }
+
+    @Override
     public void check(Destination to, Call call) throws HostException {
         if (to.host().isPresent()) {
             return;
@@ -143,6 +155,11 @@ public final class PoolVolume implements SnapshotVolume {
                 }
             }
         }
+    }
+
+    @Override
+    public void describeSent(String name, CopyManifest manifest, Destination to, Call call) throws HostException {
+        new ManifestProperties(at(to), to.text() + "@" + name).write(manifest.text(), call);
     }
 
     @Override

@@ -413,7 +413,7 @@ public final class Zfs {
     }
 
     /** Sends a full or incremental snapshot. The received dataset is not mounted. */
-    void send(String snapshot, Optional<String> since, Zfs there, String into, Call call) throws HostException {
+    public void send(String snapshot, Optional<String> since, Zfs there, String into, Call call) throws HostException {
         List<String> from = new ArrayList<>(within);
         from.addAll(List.of("zfs", "send"));
         since.ifPresent(other -> from.addAll(List.of("-i", other)));

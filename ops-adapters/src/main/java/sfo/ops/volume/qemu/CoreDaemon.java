@@ -454,6 +454,14 @@ final class CoreDaemon {
         daemon.execute(call, "block-export-add", export);
     }
 
+    /** Whether the daemon's only point-in-time view is in use: {@code nbd} for an image, or {@code fuse} for a mounted copy. */
+    boolean exportsInstant(String type, Call call) throws HostException {
+        return daemon.execute(call, "query-block-exports", Map.of())
+                .valueStream()
+                .anyMatch(export -> export.path("id").asText().equals(INSTANT)
+                        && export.path("type").asText().equals(type));
+    }
+
     /** Reverts {@link #holdInstant}, even if it was interrupted. */
     void dropInstant(Call call) throws HostException {
         dropExported(INSTANT, call);

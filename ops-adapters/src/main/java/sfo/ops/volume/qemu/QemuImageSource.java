@@ -28,6 +28,10 @@ record QemuImageSource(Exec exec, QemuVolume side, Backing backing) implements S
         Path unfinished = image.path();
         image.make();
         side.frozen.during(call, () -> {
+            if (side.core.exportsInstant("fuse", call)) {
+                throw new HostException("a sync service is reading volume "
+                        + backing.volume().name() + "; try again when it has finished");
+            }
             side.core.holdInstant(backing, image, call);
             return image;
         });
@@ -43,7 +47,7 @@ record QemuImageSource(Exec exec, QemuVolume side, Backing backing) implements S
 
     @Override
     public void abandon(Call call) throws HostException {
-        if (side.coreDaemon.running()) {
+        if (side.coreDaemon.running() && !side.core.exportsInstant("fuse", call)) {
             side.core.dropInstant(call);
         }
     }

@@ -28,6 +28,7 @@ public final class ReplicaCopy implements PointInTimeCopy {
     private final Path scratch;
     private final Path run;
     private final StorageDaemon daemon;
+    private final Role role;
 
     /**
      * Describes a copy of the volume.
@@ -36,6 +37,16 @@ public final class ReplicaCopy implements PointInTimeCopy {
      * @param run a dedicated directory for sockets and mount points
      */
     public ReplicaCopy(QemuMirror mirror, String group, Volume volume, Path scratch, Path run) {
+        this(mirror, group, volume, scratch, run, Role.SECONDARY);
+    }
+
+    /** Describes a copy of a volume that is served here. Its file system is frozen while the copy is taken. */
+    public static ReplicaCopy ofPrimary(QemuMirror mirror, String group, Volume volume, Path scratch, Path run) {
+        return new ReplicaCopy(mirror, group, volume, scratch, run, Role.PRIMARY);
+    }
+
+    private ReplicaCopy(QemuMirror mirror, String group, Volume volume, Path scratch, Path run, Role role) {
+        this.role = role;
         this.mirror = mirror;
         this.group = group;
         this.volume = volume;
@@ -66,13 +77,17 @@ public final class ReplicaCopy implements PointInTimeCopy {
             throw new HostException("cannot prepare a copy of volume " + volume.name() + ": " + e, e);
         }
         saved.make();
-        mirror.with(group, volume.name(), side -> {
-            MirrorRecord record = side.needRecord();
-            if (record.role() != Role.SECONDARY || record.sync() != Sync.REPLICATING) {
-                throw new HostException("the replica of volume " + volume.name() + " is not up to date");
-            }
-            side.core.holdInstantAt(instant(), mirror.backing(group, volume), saved, call);
-        });
+        if (role == Role.PRIMARY) {
+            holdPrimary(saved, call);
+        } else {
+            mirror.with(group, volume.name(), side -> {
+                MirrorRecord record = side.needRecord();
+                if (record.role() != Role.SECONDARY || record.sync() != Sync.REPLICATING) {
+                    throw new HostException("the replica of volume " + volume.name() + " is not up to date");
+                }
+                side.core.holdInstantAt(instant(), mirror.backing(group, volume), saved, call);
+            });
+        }
         mirror.exec()
                 .need(
                         call,
@@ -106,6 +121,17 @@ public final class ReplicaCopy implements PointInTimeCopy {
                 call);
     }
 
+    private void holdPrimary(Backing saved, Call call) throws HostException {
+        QemuVolume side = mirror.side(group, volume.name());
+        side.frozen.during(call, () -> {
+            if (side.core.exportsInstant("nbd", call)) {
+                throw new HostException("a snapshot image of volume " + volume.name() + " is being taken");
+            }
+            side.core.holdInstantAt(instant(), mirror.backing(group, volume), saved, call);
+            return saved;
+        });
+    }
+
     @Override
     public String source() throws HostException {
         QemuVolume side = mirror.side(group, volume.name());
@@ -120,7 +146,7 @@ public final class ReplicaCopy implements PointInTimeCopy {
         daemon.kill(call);
         Mounts.clearDead(mirror.exec(), disk(), call);
         mirror.with(group, volume.name(), side -> {
-            if (side.coreDaemon.running()) {
+            if (side.coreDaemon.running() && !side.core.exportsInstant("nbd", call)) {
                 side.core.dropInstant(call);
             }
         });

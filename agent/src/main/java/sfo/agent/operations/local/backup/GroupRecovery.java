@@ -62,7 +62,10 @@ final class GroupRecovery {
                 .handle((generation, e) -> {
                     if (e != null) {
                         return completedFuture(Answer.refused(
-                                "Group " + group.name() + " cannot be restored: " + Failures.why(e), List.of()));
+                                "Group " + group.name() + " cannot be restored: " + Failures.why(e)
+                                        + "\nIf its data disks are lost, restore it from the copy of a sync service: sfo restore "
+                                        + group.name() + " --from DESTINATION",
+                                List.of()));
                     }
                     return dryRun
                             ? completedFuture(Answer.done("Dry run: no changes were made."))

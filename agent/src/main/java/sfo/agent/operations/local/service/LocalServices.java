@@ -109,6 +109,22 @@ public final class LocalServices implements ServiceOperations {
         };
     }
 
+    @Override
+    public CompletionStage<Answer> setCopyOptions(
+            String group, String name, Optional<Integer> keepDeleted, Optional<Boolean> secrets, Operator by) {
+        UnaryOperator<GroupDefinition> change = d -> {
+            AutoService changed = AutoRules.need(d, name).withCopyOptions(keepDeleted, secrets);
+            return d.withServices(d.services().stream()
+                    .map(service -> service.name().equals(name) ? changed : service)
+                    .toList());
+        };
+        return access.ifPossible(
+                group,
+                change,
+                now -> access.change(
+                        group, change, "auto-service " + name + " was changed; this applies from its next run", by));
+    }
+
     /** Runs the service even if it is disabled. */
     @Override
     public CompletionStage<Answer> runService(String group, String name, Operator by) {

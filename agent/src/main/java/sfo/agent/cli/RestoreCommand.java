@@ -1,0 +1,277 @@
+package sfo.agent.cli;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import sfo.agent.cli.apply.ApplyPlan;
+import sfo.agent.cli.apply.GroupExport;
+import sfo.agent.cli.apply.NewSite;
+import sfo.agent.cli.command.Session;
+import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.Render;
+import sfo.agent.operations.SiteRestoreOperations;
+import sfo.agent.operations.SiteRestoreOperations.Source;
+import sfo.agent.rules.definition.AutoRules;
+import sfo.agent.rules.definition.GroupSetting;
+import sfo.config.load.SettingsErrors;
+import sfo.config.load.StandaloneFile;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Destination;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Names;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.ShellWord;
+
+@Command(
+        name = "restore",
+        description = {
+            "Rebuild a group and its data on new appliances, from the copy of a sync service.",
+            "Run it on the appliance that is to be the group's home. Shares, targets and auto-services start only when the data is back. The copy is not changed. If the command is interrupted, repeat it."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  sfo restore g1 --from backup@vault:/srv/tank --dry-run",
+            "  sfo restore g1 --from zfs://root@vault/back/pool --nic a=eno1 --nic b=eno1"
+        })
+final class RestoreCommand extends Subcommand {
+    @Parameters(paramLabel = "GROUP", description = "The group's name.")
+    String group = "";
+
+    @Option(
+            names = "--from",
+            required = true,
+            paramLabel = "DESTINATION",
+            description =
+                    "The destination of a sync service. The copies of other volumes are looked for where the group sent them; repeat the option if they have moved.")
+    List<String> from = new ArrayList<>();
+
+    @Mixin
+    NewSite site = new NewSite();
+
+    @Option(
+            names = "--into-empty",
+            description = "Use the empty group, and any empty volumes, that you have created with the former names.")
+    boolean intoEmpty;
+
+    @Option(names = "--accept-loss", description = "Restore what an incomplete or damaged copy has.")
+    boolean acceptLoss;
+
+    @Option(
+            names = "--disable-jobs",
+            description =
+                    "Leave the auto-services disabled. Use this for a rehearsal while the original group still runs.")
+    boolean disableJobs;
+
+    @Option(
+            names = "--dry-run",
+            description =
+                    "Check that the copy is complete and show the plan, but change nothing. This also works where the group still runs.")
+    boolean dryRun;
+
+    record UsedCopy(String volume, String from, Instant takenAt) {}
+
+    record Result(String group, boolean complete, List<UsedCopy> copies) {}
+
+    private final List<Reason> warnings = new ArrayList<>();
+
+    private SiteRestoreOperations restores() {
+        return operations().siteRestores();
+    }
+
+    @Override
+    protected Answer run() {
+        Names.name("group", group);
+        from.forEach(Destination::parse);
+        Answer inspected = session().await(restores().inspect(group, from));
+        if (!(inspected.body().orElse(null) instanceof Source source)) {
+            return inspected;
+        }
+        Result result = new Result(
+                group,
+                source.complete(),
+                source.copies().stream()
+                        .map(copy -> new UsedCopy(
+                                copy.manifest().service().volume(),
+                                copy.location(),
+                                copy.manifest().takenAt()))
+                        .toList());
+        result.copies()
+                .forEach(copy -> show("Volume " + copy.volume() + ": " + copy.from() + ", copied at "
+                        + copy.takenAt().truncatedTo(ChronoUnit.SECONDS) + "\n"));
+        if (!source.complete() && !acceptLoss) {
+            return Answer.refused(
+                            "The copy of group " + group + " is incomplete. No changes were made.", source.findings())
+                    .with(result);
+        }
+        source.findings()
+                .forEach(reason -> warnings.add(
+                        ReasonCode.COPY_INCOMPLETE.isOf(reason)
+                                ? reason.withWeight(Reason.Weight.WARNS).withRemedy("")
+                                : reason));
+        try {
+            return restore(source)
+                    .besides(warnings.stream().distinct().toList())
+                    .with(result);
+        } catch (SettingsErrors e) {
+            return Answer.of(
+                    ExitCode.USAGE,
+                    "Group " + group + " does not fit these appliances. No changes were made. See: sfo restore --help\n"
+                            + e.getMessage().replaceAll("(?m)^" + group + "(:\\d+)?: ", ""));
+        }
+    }
+
+    private void show(String text) {
+        if (!json) {
+            session().console.out(text);
+        }
+    }
+
+    private Answer restore(Source source) {
+        String checked =
+                "Dry run: the copy is " + (source.complete() ? "complete" : "incomplete") + ". No changes were made.";
+        Answer admitted = session().await(restores().admit(source, intoEmpty));
+        if (admitted.exit() != ExitCode.DONE) {
+            return dryRun
+                    ? Answer.done(checked + " A restore here would be refused, because group " + group + " exists.")
+                    : admitted;
+        }
+        Views.StatusView status = session().await(operations().appliance().status());
+        ApplyPlan.Site here = ApplyCommand.site(this, status);
+        String file = GroupExport.hocon(site.file(
+                source.group(),
+                definition(group),
+                status.appliance(),
+                operations().appliance().appliances(),
+                here.appliances()));
+        if (!site.missingBackings().isEmpty()) {
+            String needed = "To restore it, name the new disks: " + String.join(" ", site.missingBackings());
+            return dryRun
+                    ? Answer.done(checked + " " + needed)
+                    : Answer.of(
+                            ExitCode.USAGE, "Group " + group + " had its own disks. No changes were made. " + needed);
+        }
+        ApplyPlan plan = StandaloneFile.read(Path.of(group), file, top -> ApplyPlan.of(top, here, false));
+        requireSuitableVolumes(source, plan.outcome());
+        Answer members = session().await(restores().checkMembers(source, plan.outcome()));
+        if (members.exit() != ExitCode.DONE) {
+            return members;
+        }
+        GroupDefinition copied = source.group();
+        show(Render.summary(
+                plan.outcome()
+                        .withShares(copied.shares())
+                        .withTargets(copied.targets())
+                        .withUsers(copied.users())
+                        .withServices(copied.services()),
+                session().console.width()));
+        if (dryRun) {
+            return Answer.done(checked);
+        }
+        return session().confirmed("Restore group " + group + " on these appliances?", yes)
+                ? carryOut(source, plan)
+                : Session.unchanged();
+    }
+
+    private static void requireSuitableVolumes(Source source, GroupDefinition planned) {
+        String first = source.group().volumes().get(0).name();
+        if (!planned.volumes().get(0).name().equals(first)) {
+            throw new Invalid(
+                    "first volume",
+                    planned.volumes().get(0).name(),
+                    first + ", because it holds the passwords; create that volume first");
+        }
+        source.group().services().forEach(service -> AutoRules.with(planned.withServices(List.of()), service));
+    }
+
+    private Answer carryOut(Source source, ApplyPlan plan) {
+        session().console.onDetach("sfo: detached; only the current step continues. To finish, repeat the command.");
+        List<Supplier<Answer>> steps = new ArrayList<>();
+        steps.add(() -> session().await(restores().begin(source)));
+        plan.steps()
+                .forEach(step -> steps.add(() -> ApplyCommand.runFor(this, ((ApplyPlan.Command) step).arguments())));
+        steps.add(() -> session().follow(news -> restores().fill(source, operator(), news), steps()));
+        steps.add(() -> {
+            restoreSettings(source.group());
+            return session().await(restores().finish(source, !disableJobs, operator()));
+        });
+        for (Supplier<Answer> step : steps) {
+            Answer answer = step.get();
+            if (answer.exit() != ExitCode.DONE) {
+                return definition(group).isEmpty()
+                        ? answer
+                        : Answer.of(
+                                        ExitCode.NEEDS_ATTENTION,
+                                        "The restore of group " + group
+                                                + " is unfinished. Fix the cause, then repeat the command. The step that failed reports:\n"
+                                                + answer.text())
+                                .besides(answer.reasons());
+            }
+            warnings.addAll(answer.reasons());
+        }
+        warnAboutDestinations(source);
+        return Answer.done(
+                "Group " + group + " was restored. To see whether it can fail over, run: sfo check " + group);
+    }
+
+    /** These depend on the new appliances' units, voters and fence devices, so a refusal does not fail the restore. */
+    private void restoreSettings(GroupDefinition copied) {
+        GroupDefinition now = known(group);
+        copied.units().stream()
+                .filter(unit -> !now.units().contains(unit))
+                .forEach(unit -> attempt("service", "add", group, unit));
+        copied.lease()
+                .filter(lease -> now.lease().isEmpty())
+                .ifPresent(lease -> warnings.add(ReasonCode.COPY_OMITS.warns(
+                        "the isolation lease was not restored",
+                        "when the group has three voters, run: sfo group set " + group + " --lease "
+                                + lease.seconds())));
+        GroupSetting.changedIn(copied).stream()
+                .filter(setting ->
+                        setting.hasPreconditions() && !setting.valueIn(copied).equals(setting.valueIn(now)))
+                .forEach(setting -> attempt("group", "set", group, setting.option(), setting.valueIn(copied)));
+    }
+
+    private void attempt(String... arguments) {
+        Answer answer = ApplyCommand.runFor(this, List.of(arguments));
+        if (answer.exit() != ExitCode.DONE) {
+            warnings.add(ReasonCode.COPY_OMITS.warns(
+                    "a setting was not restored: " + answer.text()
+                            + answer.reasons().stream()
+                                    .map(reason -> " " + reason.text())
+                                    .collect(Collectors.joining()),
+                    "correct that, then run: sfo "
+                            + Stream.of(arguments).map(ShellWord::of).collect(Collectors.joining(" "))));
+        }
+    }
+
+    private void warnAboutDestinations(Source source) {
+        for (AutoService service :
+                disableJobs ? List.<AutoService>of() : source.group().services()) {
+            boolean resumes = source.complete()
+                    && source.copies().stream()
+                            .anyMatch(copy -> copy.snapshot().isEmpty()
+                                    && copy.manifest().service().name().equals(service.name()));
+            if (!service.destination().isEmpty() && !resumes) {
+                warnings.add(ReasonCode.COPY_OMITS.warns(
+                        "auto-service " + service.name() + " does not write to " + service.destination()
+                                + ", which belongs to the former volume",
+                        "when you have checked the data, run: sfo auto adopt " + group + " " + service.name()));
+            }
+        }
+    }
+}

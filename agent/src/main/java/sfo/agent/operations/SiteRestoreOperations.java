@@ -1,0 +1,54 @@
+package sfo.agent.operations;
+
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import sfo.ops.api.SiteCopies;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+
+/** The steps of rebuilding a group from off-site copies. The caller creates the group and its empty volumes. */
+public interface SiteRestoreOperations {
+    /**
+     * Copies that have been checked.
+     *
+     * @param group the definition without what the copies lack
+     */
+    record Source(GroupDefinition group, List<SiteCopies.Copy> copies, List<Reason> findings) {
+        public List<SiteCopies.Copy> of(String volume) {
+            return copies.stream()
+                    .filter(copy -> copy.manifest().service().volume().equals(volume))
+                    .toList();
+        }
+
+        public boolean complete() {
+            return findings.stream().noneMatch(ReasonCode.COPY_INCOMPLETE::isOf);
+        }
+    }
+
+    /** Checks these copies, and those that their definition names for the other volumes. The body is a {@link Source}. */
+    CompletionStage<Answer> inspect(String group, List<String> locations);
+
+    /**
+     * Refuses if the restore would overwrite anything.
+     *
+     * @param intoEmpty whether the operator has created the group for this restore
+     */
+    CompletionStage<Answer> admit(Source source, boolean intoEmpty);
+
+    /** Refuses if a member of the planned group lacks a tool, or uses one of the users' names or IDs differently. */
+    CompletionStage<Answer> checkMembers(Source source, GroupDefinition planned);
+
+    /** Records that the group which is created next belongs to this restore. */
+    CompletionStage<Answer> begin(Source source);
+
+    /** Restores the data, and then starts the shares and targets. */
+    CompletionStage<Answer> fill(Source source, Requests.Operator by, Consumer<Progress> progress);
+
+    /** Adds the auto-services and ends the restore. */
+    CompletionStage<Answer> finish(Source source, boolean startJobs, Requests.Operator by);
+}

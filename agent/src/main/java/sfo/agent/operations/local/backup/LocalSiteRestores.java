@@ -1,0 +1,305 @@
+package sfo.agent.operations.local.backup;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import sfo.agent.group.GroupsPart;
+import sfo.agent.operations.SiteRestoreOperations;
+import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.member.core.Answers;
+import sfo.agent.rules.offsite.CopySet;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.SiteCopies;
+import sfo.ops.api.SiteCopies.Content;
+import sfo.ops.exec.Durable;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.control.Progress;
+import sfo.protocol.control.Requests;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Lun;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Volume;
+
+/** Restores a group on this appliance. Every step can be repeated. */
+public final class LocalSiteRestores implements SiteRestoreOperations {
+    /** A large copy on a slow link takes weeks. rsync and ssh end by themselves when the link fails. */
+    private static final Duration LIMIT = Duration.ofDays(365);
+
+    private final GroupsPart part;
+    private final GroupAccess access;
+    private final Path begun;
+    private final Set<String> running = ConcurrentHashMap.newKeySet();
+
+    /** @param begun has a file for each group that a restore has begun to create */
+    public LocalSiteRestores(GroupsPart part, GroupAccess access, Path begun) {
+        this.part = part;
+        this.access = access;
+        this.begun = begun;
+    }
+
+    private SiteCopies host() throws HostException {
+        return part.host().siteCopies().orElseThrow(() -> new HostException("an embedded host cannot restore copies"));
+    }
+
+    private CompletionStage<Answer> onHost(Callable<Answer> work) {
+        return part.runner().waiting(() -> {
+            try {
+                return work.call();
+            } catch (HostException | IOException e) {
+                return Answer.refused(String.valueOf(e.getMessage()), List.of());
+            }
+        });
+    }
+
+    private static Answer await(CompletionStage<Answer> stage) {
+        return stage.toCompletableFuture().join();
+    }
+
+    @Override
+    public CompletionStage<Answer> inspect(String group, List<String> locations) {
+        return onHost(() -> {
+            try {
+                return Answer.done("", new CopySearch(host(), group, Call.within(LIMIT)).from(locations));
+            } catch (HostException e) {
+                return refusal(group, ReasonCode.COPY_UNUSABLE.blocks(String.valueOf(e.getMessage()), ""));
+            }
+        });
+    }
+
+    private static Answer refusal(String group, Reason reason) {
+        return Answer.refused("Group " + group + " cannot be restored. No changes were made.", List.of(reason));
+    }
+
+    private Optional<GroupViews.Known> known(String group) {
+        return Optional.of(group)
+                .filter(access.names().join()::contains)
+                .map(name -> access.snapshot(name).join())
+                .filter(known ->
+                        known.state().definition().isPresent() && !known.state().destroyed());
+    }
+
+    private GroupDefinition current(String group) throws HostException {
+        return known(group)
+                .flatMap(known -> known.state().definition())
+                .orElseThrow(() -> new HostException("group " + group + " does not exist"));
+    }
+
+    private static boolean isUnused(GroupDefinition group) {
+        return Stream.of(group.shares(), group.targets(), group.users(), group.services(), group.units())
+                .allMatch(List::isEmpty);
+    }
+
+    @Override
+    public CompletionStage<Answer> admit(SiteRestoreOperations.Source source, boolean intoEmpty) {
+        String name = source.group().name();
+        return onHost(() -> {
+            Optional<GroupViews.Known> known = known(name);
+            if (known.isEmpty()) {
+                return Answer.done("");
+            }
+            if (running.contains(name)) {
+                return Answers.busy(name, "restore");
+            }
+            Optional<Answer> elsewhere = access.notNow(name, known.get());
+            return elsewhere.isPresent()
+                    ? elsewhere.get()
+                    : obstacle(source, current(name), intoEmpty)
+                            .map(reason -> refusal(name, reason))
+                            .orElse(Answer.done(""));
+        });
+    }
+
+    private Optional<Reason> obstacle(SiteRestoreOperations.Source source, GroupDefinition group, boolean intoEmpty)
+            throws HostException {
+        Set<Content> contents = EnumSet.noneOf(Content.class);
+        for (Volume volume : source.group().volumes()) {
+            contents.add(
+                    group.volume(volume.name()).isPresent()
+                            ? host().content(group.name(), volume.name(), source.of(volume.name()))
+                            : Content.EMPTY);
+        }
+        String advice =
+                "restore on other appliances, or see \"Restoring data\" in the manual for single files and volumes";
+        if (contents.equals(Set.of(Content.FINISHED))) {
+            return Optional.of(ReasonCode.RESTORE_TARGET_IN_USE.blocks(
+                    "group " + group.name() + " has already been restored", advice));
+        }
+        boolean copied = Set.of(Content.COPIED, Content.FINISHED).containsAll(contents);
+        if (contents.contains(Content.FOREIGN) || !(copied || isUnused(group))) {
+            return Optional.of(ReasonCode.RESTORE_TARGET_IN_USE.blocks(
+                    "group " + group.name() + " exists, and has data or resources that this restore did not create",
+                    advice));
+        }
+        return intoEmpty || !contents.equals(Set.of(Content.EMPTY)) || Files.exists(begun.resolve(group.name()))
+                ? Optional.empty()
+                : Optional.of(ReasonCode.RESTORE_TARGET_IN_USE.blocks(
+                        "group " + group.name() + " exists", "if you created it for this restore, add --into-empty"));
+    }
+
+    @Override
+    public CompletionStage<Answer> checkMembers(SiteRestoreOperations.Source source, GroupDefinition planned) {
+        GroupDefinition bare = planned.withVolumes(List.of());
+        GroupDefinition whole = withResources(planned, source.group())
+                .withServices(source.group().services());
+        return access.prerequisites.guard(
+                bare,
+                whole,
+                () -> whole.users().isEmpty() || !isUnused(planned)
+                        ? completedFuture(Answer.done(""))
+                        : access.prerequisites.unlessFound(
+                                bare.withUsers(whole.users()),
+                                ReasonCode.ACCOUNT_DIFFERS,
+                                () -> completedFuture(Answer.done(""))));
+    }
+
+    private static GroupDefinition withResources(GroupDefinition group, GroupDefinition copied) {
+        return group.withUsers(copied.users())
+                .withDomain(copied.domain())
+                .withShares(copied.shares())
+                .withTargets(copied.targets())
+                .withPatterns(copied.patterns());
+    }
+
+    @Override
+    public CompletionStage<Answer> begin(SiteRestoreOperations.Source source) {
+        return onHost(() -> {
+            Durable.write(begun.resolve(source.group().name()), new byte[0]);
+            return Answer.done("");
+        });
+    }
+
+    @Override
+    public CompletionStage<Answer> fill(
+            SiteRestoreOperations.Source source, Requests.Operator by, Consumer<Progress> progress) {
+        String name = source.group().name();
+        if (!running.add(name)) {
+            return completedFuture(Answers.busy(name, "restore"));
+        }
+        return onHost(() -> {
+                    GroupDefinition group = current(name);
+                    Optional<Reason> obstacle = obstacle(source, group, true);
+                    if (obstacle.isPresent()) {
+                        return Answer.refused("the volumes were not changed", List.of(obstacle.get()));
+                    }
+                    if (isUnused(group)) {
+                        copyVolumes(source, group, progress);
+                    }
+                    return serve(source.group(), by);
+                })
+                .whenComplete((answer, error) -> running.remove(name));
+    }
+
+    /** The oldest copy comes first, so that the newest secrets prevail. */
+    private void copyVolumes(SiteRestoreOperations.Source source, GroupDefinition group, Consumer<Progress> progress)
+            throws HostException {
+        List<String> names = source.group().volumes().stream()
+                .map(Volume::name)
+                .sorted(Comparator.comparing(
+                        name -> source.of(name).get(0).manifest().takenAt()))
+                .toList();
+        for (String name : names) {
+            long start = System.nanoTime();
+            String title = "Restore the data of volume " + name;
+            progress.accept(new Progress("restore", name, title, "running", 0, ""));
+            try {
+                host().restore(group, group.volume(name).orElseThrow(), source.of(name), Call.within(LIMIT));
+            } catch (HostException e) {
+                throw String.valueOf(e.getMessage()).matches("(?s).*(No space left|out of space).*")
+                        ? new HostException(e.getMessage() + "; to make room, see: sfo cdp grow --help", e)
+                        : e;
+            }
+            progress.accept(new Progress("restore", name, title, "done", (System.nanoTime() - start) / 1_000_000, ""));
+        }
+    }
+
+    private Answer serve(GroupDefinition copied, Requests.Operator by) throws HostException {
+        String name = copied.name();
+        List<Reason> warnings = new ArrayList<>();
+        Set<Lun> missing = new HashSet<>();
+        for (IscsiTarget target : copied.targets()) {
+            for (Lun lun : target.luns()) {
+                if (host().lunBytes(name, lun) < lun.bytes()) {
+                    missing.add(lun);
+                    warnings.add(ReasonCode.COPY_OMITS.warns(
+                            "LUN " + target.name() + "/" + lun.number()
+                                    + " is not served, because its file is missing or too short",
+                            ""));
+                }
+            }
+            if (host().lockIfSecretMissing(name, target)) {
+                warnings.add(CopySet.withoutSecret(name, target));
+            }
+        }
+        GroupDefinition served = copied.withTargets(
+                CopySet.withLuns(copied.targets(), lun -> Optional.of(lun).filter(it -> !missing.contains(it))));
+        GroupDefinition now = current(name);
+        if (!isUnused(now)) {
+            // An earlier attempt added all resources in one change, unless the operator has added others instead.
+            return now.shares().containsAll(served.shares())
+                            && now.targets().containsAll(served.targets())
+                            && now.users().containsAll(served.users())
+                    ? Answer.done("").besides(warnings)
+                    : Answer.done("")
+                            .besides(List.of(ReasonCode.COPY_OMITS.warns(
+                                    "the shares, targets or users of group " + name
+                                            + " were changed during the restore, and were left as they are",
+                                    "compare them with the copy's manifest")));
+        }
+        if (!served.users().isEmpty()) {
+            part.host().userAccounts().orElseThrow().create(served.users(), Call.within(Duration.ofMinutes(10)));
+        }
+        part.host().createShareDirectories(now, served.shares());
+        return await(access.change(
+                        name, group -> withResources(group, served), "group " + name + " serves the restored data", by))
+                .besides(warnings);
+    }
+
+    @Override
+    public CompletionStage<Answer> finish(
+            SiteRestoreOperations.Source source, boolean startJobs, Requests.Operator by) {
+        String name = source.group().name();
+        Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        return onHost(() -> {
+            Answer answer = await(access.change(
+                    name,
+                    group -> group.withServices(Stream.concat(
+                                    group.services().stream(),
+                                    source.group().services().stream()
+                                            .filter(service -> group.service(service.name())
+                                                    .isEmpty())
+                                            .map(service -> service.enabled(startJobs && service.enabled(), now)))
+                            .toList()),
+                    "group " + name + " was restored",
+                    by));
+            if (answer.exit() == ExitCode.DONE) {
+                Durable.delete(begun.resolve(name));
+                for (Volume volume : source.group().volumes()) {
+                    host().finish(name, volume.name(), startJobs && source.complete());
+                }
+            }
+            return answer;
+        });
+    }
+}

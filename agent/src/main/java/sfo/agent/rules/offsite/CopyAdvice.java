@@ -1,0 +1,67 @@
+package sfo.agent.rules.offsite;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import sfo.agent.rules.definition.AutoRules;
+import sfo.protocol.control.Views;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+
+/** Warns about sync services whose copies protect less, or reveal more, than the operator may expect. */
+public final class CopyAdvice {
+    private CopyAdvice() {}
+
+    /** The findings of {@code sfo check}. There are none while an older agent would refuse the remedy. */
+    public static List<Reason> forCheck(GroupDefinition group, List<Views.SurveyView> surveys) {
+        return surveys.stream().allMatch(survey -> survey.supports(Feature.COPY_OPTIONS))
+                ? group.services().stream()
+                        .flatMap(service -> keepsNothing(group, service, "").stream())
+                        .toList()
+                : List.of();
+    }
+
+    private static Optional<Reason> keepsNothing(GroupDefinition group, AutoService service, String first) {
+        return service.deletes() && service.keepDeleted().isEmpty()
+                ? Optional.of(ReasonCode.COPY_KEEPS_NOTHING.warns(
+                        "auto-service " + service.name() + " keeps no deleted or overwritten files at "
+                                + service.destination(),
+                        first + "run: " + set(group, service) + " --keep-deleted " + AutoService.KEEP_DELETED_DAYS))
+                : Optional.empty();
+    }
+
+    public static List<Reason> forNew(GroupDefinition group, AutoService service) {
+        if (service.kind() != AutoService.Kind.SYNC) {
+            return List.of();
+        }
+        List<Reason> reasons = new ArrayList<>();
+        keepsNothing(group, service, "upgrade every appliance, then ").ifPresent(reasons::add);
+        if (service.secrets().isEmpty() && service.copiesSecrets()) {
+            reasons.add(ReasonCode.COPY_HAS_SECRETS.warns(
+                    "this stream cannot leave out the passwords and CHAP secrets on volume " + service.volume(),
+                    "restrict access to the destination, or use an rsync destination"));
+        } else if (!service.copiesSecrets()
+                && (!group.users().isEmpty()
+                        || group.domain().isPresent()
+                        || group.targets().stream()
+                                .anyMatch(target -> target.chapUser().isPresent()))) {
+            reasons.add(ReasonCode.COPY_OMITS.warns(
+                    "the copy will have no passwords, CHAP secrets or domain account",
+                    "to include them, run: " + set(group, service) + " --secrets"));
+        }
+        group.volume(service.volume())
+                .filter(volume -> !volume.hasManagedMirror() && !AutoRules.hasChecksums(volume))
+                .ifPresent(volume -> reasons.add(ReasonCode.COPY_OMITS.warns(
+                        "volume " + volume.name()
+                                + " has no snapshots, so the copy will lack its LUNs and not be from one point in time",
+                        "use a volume with btrfs or ZFS, or one that the agents mirror")));
+        return reasons;
+    }
+
+    private static String set(GroupDefinition group, AutoService service) {
+        return "sfo auto set " + group.name() + " " + service.name();
+    }
+}

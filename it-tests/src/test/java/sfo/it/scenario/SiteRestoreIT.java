@@ -1,0 +1,146 @@
+package sfo.it.scenario;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.parallel.ExecutionMode.CONCURRENT;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.client.StockClients;
+import sfo.it.harness.Reply;
+import sfo.testing.LongTest;
+
+/** Groups are rebuilt from their off-site copies. */
+@LongTest
+@Execution(CONCURRENT)
+class SiteRestoreIT extends Scenario {
+    private static final String DOCS = "/srv/sfo/demo/docs";
+
+    @Test
+    void restoresSeveralVolumesOnOtherAppliancesDespiteAKilledAgent(@TempDir Path vault) {
+        serve(localServers().tools("rsync", "mkfs.xfs").beforeStart(HostFiles::separateEtc));
+        a.sh("mkdir %s/tank %<s/docs; umask 077; echo secret-8c1f0-x >/run/secret".formatted(vault));
+        a.sfo.must("cdp create demo/docs --size 320M --fs xfs");
+        a.sfo.must("user add demo alice --password /run/secret");
+        a.sfo.must("target create demo vm --size 16M --volume docs");
+        a.sfo.must("target create demo closed --size 16M --volume tank --chap-user host --chap-secret /run/secret");
+        a.sfo.must("group set demo --nfs-lease 30");
+        HostFiles.writeLetter(a, "data");
+        assertThat(StockClients.of(cluster).lunIo("vm", 1, "write -P 1 0 4k")).isTrue();
+        for (String volume : List.of("tank", "docs")) {
+            a.sfo.must("auto create demo %s --sync --volume %1$s --at @monthly --delete --to %s/%1$s"
+                    .formatted(volume, vault));
+        }
+        a.sfo.must("auto run tank");
+        a.sfo.must("auto run docs");
+        assertThat(a.sh("grep -rl secret-8c1f0 " + vault + " || find " + vault + " -name '*.tdb'"))
+                .isEmpty();
+        String restore = "restore demo -y --from " + vault + "/tank";
+        a.sfo.must(restore + " --dry-run");
+        a.sfo.refused("RESTORE-TARGET-IN-USE", restore + " --into-empty");
+        JsonNode before = definition(a);
+
+        create(localServers().nodes("c", "d").beforeStart(HostFiles::separateEtc));
+        cluster.start();
+        a.sh("cd " + vault + "; mv docs moved");
+        a.sfo.refused("COPY-INCOMPLETE", restore);
+        a.sfo.refused("COPY-UNUSABLE", restore.replace("demo", "other"));
+        String repeated =
+                restore + " --from " + vault + "/moved --size docs=400M --backing docs:d=" + b.home() + "/disk";
+        a.sfo.must(repeated + " --dry-run");
+        holdRsync(a, "--delete-before*" + DOCS);
+        var interrupted = a.sfo.begin(repeated);
+        until("the second volume is being restored", () -> interrupted.isDone() || a.succeeds("test -e /run/held"));
+        assertThat(interrupted).isNotDone();
+        a.killAgent();
+        interrupted.join();
+        a.start();
+        a.sfo.awaitReason("RESTORE-UNFINISHED");
+        cluster.awaitAllUp();
+        cluster.awaitMirrors(a, b);
+        assertThat(definition(a).path("shares")).isEmpty();
+        assertThat(definition(a).path("services")).isEmpty();
+        assertThat(a.sfo.attempt("share create demo early --smb --volume docs").text())
+                .contains("partly restored");
+        assertThat(a.sfo.must(repeated).out()).contains("COPY-OMITS");
+
+        for (String part : List.of("shares", "targets", "users", "servers")) {
+            assertThat(definition(a).path(part)).as(part).isNotEmpty().isEqualTo(before.path(part));
+        }
+        a.sfo.refused("RESTORE-TARGET-IN-USE", repeated);
+        until("the sync is scheduled", () -> a.sfo.run("auto show tank").out().contains("WAITING"));
+        a.sfo.must("auto run tank");
+        cluster.awaitReady(a);
+        cluster.failOverTo(b);
+        HostFiles.assertLetterServed(cluster);
+        assertThat(StockClients.of(cluster).lunIo("vm", 1, "read -P 1 0 4k")).isTrue();
+        assertThat(StockClients.of(cluster).lunAnswers("closed", 1)).isFalse();
+    }
+
+    @Test
+    void aSyncIsFromOnePointInTimeAndLeavesNothingBehind() {
+        serve(realServers().tools("rsync"));
+        a.sh("mkdir /run/vault");
+        a.sfo.must("auto create demo copy --sync --at @monthly --to /run/vault");
+        a.sh("cd " + TANK + "; mkdir luns; echo before >luns/disk");
+        holdRsync(a, "--stats");
+        var held = beginHeldSync();
+        a.sh("cd " + TANK + "; echo after. | dd of=luns/disk conv=notrunc; touch data/later; sync -f .");
+        assertThat(Integer.parseInt(
+                        a.sh("du -sm " + a.data() + "/sync | cut -f1").strip()))
+                .isLessThan(16);
+        a.sh("rm /run/held");
+        assertThat(held.join().exit()).isZero();
+        assertThat(a.sh("cd /run/vault; cat luns/disk; ls data")).isEqualTo("before\n");
+
+        held = beginHeldSync();
+        a.killAgent();
+        held.join();
+        a.start();
+        until("the sync is scheduled", () -> a.sfo.run("auto show copy").out().contains("WAITING"));
+        assertNoView();
+        a.sfo.refused("COPY-INCOMPLETE", "restore demo --from /run/vault --dry-run");
+
+        cluster.awaitReady(a);
+        held = beginHeldSync();
+        a.sfo.whenReady("move demo --to b");
+        held.join();
+        assertNoView();
+    }
+
+    private CompletableFuture<Reply> beginHeldSync() {
+        a.sh("rm -f /run/held");
+        var run = a.sfo.begin("auto run copy");
+        until("rsync has started", () -> run.isDone() || a.succeeds("test -e /run/held"));
+        assertThat(run).isNotDone();
+        return run;
+    }
+
+    private void assertNoView() {
+        assertThat(a.sh("grep /sync/ /proc/mounts || find " + a.data() + "/sync -size +1M"))
+                .isEmpty();
+    }
+
+    /** Makes rsync with matching arguments create {@code /run/held} and wait until it is deleted, unless it exists already. */
+    private static void holdRsync(Node node, String pattern) {
+        node.sh("""
+    cd %s; cp /usr/bin/rsync real-rsync
+    cat >rsync <<'END'
+    #!/bin/sh
+    case "$*" in *%s*) [ -e /run/held ] || { : >/run/held; while [ -e /run/held ]; do sleep 0.3; done; };; esac
+    exec %1$s/real-rsync "$@"
+    END
+    chmod +x rsync; mount --bind rsync /usr/bin/rsync
+    """.formatted(node.home(), pattern));
+    }
+
+    private static JsonNode definition(Node node) {
+        return node.sfo.must("group show demo").json().findPath("definition");
+    }
+}

@@ -1,0 +1,71 @@
+package sfo.it.scenario;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.client.StockClients;
+import sfo.it.cluster.host.HostStorage;
+import sfo.testing.LongTest;
+
+/** A ZFS volume with a child dataset is rebuilt from its stream. */
+@LongTest
+class ZfsSiteRestoreIT extends Scenario {
+    private static final String LOGIN = "-Ualice%secret-8c1f0";
+
+    @Test
+    void restoresDatasetsAndPasswords(@TempDir Path vault) {
+        startPair();
+        cluster.createGroup();
+        a.sfo.must("cdp create demo/tank --size 128M --fs zfs");
+        a.sh("cd %s; mkdir files; truncate -s 128M pool; zpool create -o cachefile=none -m none back $PWD/pool"
+                .formatted(vault));
+        a.sh("zfs create demo.tank/home; umask 077; echo secret-8c1f0 >/run/password");
+        HostFiles.writeLetter(a, "data");
+        HostFiles.writeLetter(a, "home");
+        a.sfo.must("user add demo alice --password /run/password");
+        a.sfo.must("share create demo s --smb");
+        assertThat(a.sfo.must("auto create demo stream --sync --at @monthly --to zfs:///back/tank")
+                        .out())
+                .contains("COPY-HAS-SECRETS");
+        a.sfo.must("auto run stream");
+        a.sh("cd " + TANK + "/data; ln letter hard; chown alice letter");
+        a.sfo.must("auto run stream");
+        HostFiles.writeLetter(a, "luns");
+a.sfo.must("auto create demo files --sync --at @monthly --to " + vault + "/files");
+a.sfo.must("auto run files");
+assertThat(a.sh("cd " + vault + "/files; cat luns/letter home/letter")).isEqualTo(HostFiles.LETTER.repeat(2));
+assertThat(a.sh("zfs list -Hr -t all -o name demo.tank | grep -v @stream")).hasLineCount(2);
+a.sfo.must("restore demo --dry-run --from " + vault + "/files");
+a.sh("zpool export back");
+
+        startPair();
+        a.sh("zpool import -o cachefile=none -d " + vault + " back");
+        String history = a.sh("zpool history back");
+        cluster.createGroup();
+        String restore = "restore demo -y --from zfs:///back/tank";
+        a.sfo.refused("RESTORE-TARGET-IN-USE", restore);
+        a.sfo.must(restore + " --into-empty");
+        assertThat(a.sh("zpool history back")).isEqualTo(history);
+        assertThat(a.sh("zfs list -Hr -t all -o name demo.tank")).isEqualTo("demo.tank\ndemo.tank/home\n");
+        assertThat(a.sh("cd " + TANK + "; stat -c '%U %h' data/letter; cat home/letter"))
+                .isEqualTo("alice 2\n" + HostFiles.LETTER);
+        assertThat(StockClients.of(cluster)
+                        .smb("s", "get letter -", "-E", LOGIN)
+                        .out())
+                .isEqualTo(HostFiles.LETTER);
+        a.sfo.must("auto adopt demo stream -y");
+        a.sfo.must("auto run stream");
+    }
+
+    private void startPair() {
+        create(localServers().tools("zfs-fuse", "rsync").beforeStart(HostFiles::separateEtc));
+        for (var node : cluster.nodes()) {
+            node.boot();
+            HostStorage.startZfs(node);
+        }
+        cluster.start();
+    }
+}

@@ -1,0 +1,55 @@
+package sfo.ops.api;
+
+import java.util.List;
+import sfo.protocol.model.CopyManifest;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Lun;
+import sfo.protocol.model.Volume;
+
+/** Reads the copies that sync services made, and restores volumes from them. Nothing is written to a copy. */
+public interface SiteCopies {
+    /** @param snapshot the received snapshot; empty for an rsync copy */
+    record Copy(String location, String snapshot, CopyManifest manifest) {}
+
+    /**
+     * The result of checking a copy.
+     *
+     * @param defects data that a restore would lack
+     * @param remarks other differences from the original
+     */
+    record Check(List<String> defects, List<String> remarks) {}
+
+    /** A mounted volume's relation to the copies from which it is to be restored. */
+    enum Content {
+        EMPTY,
+        /** It has data that no restore from a copy of the same volume wrote. */
+        FOREIGN,
+        COPYING,
+        COPIED,
+        FINISHED
+    }
+
+    /**
+     * The newest copy of each of the group's volumes at the location.
+     *
+     * @throws HostException if there is none
+     */
+    List<Copy> find(String group, String location, Call call) throws HostException;
+
+    Check check(Copy copy, Call call) throws HostException;
+
+    Content content(String group, String volume, List<Copy> copies) throws HostException;
+
+    /** Fills an empty volume with data and secrets, or continues to. No server may be running. */
+    void restore(GroupDefinition group, Volume volume, List<Copy> copies, Call call) throws HostException;
+
+    /** The size of the LUN's restored file; 0 if there is none. */
+    long lunBytes(String group, Lun lun) throws HostException;
+
+    /** Gives the target a random CHAP secret if none was restored, so that it stays closed. Returns whether it did. */
+    boolean lockIfSecretMissing(String group, IscsiTarget target) throws HostException;
+
+    /** @param resumeSync whether the volume's sync services may take over the rsync copies that it came from */
+    void finish(String group, String volume, boolean resumeSync) throws HostException;
+}

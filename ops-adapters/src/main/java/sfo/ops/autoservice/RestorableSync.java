@@ -1,0 +1,187 @@
+package sfo.ops.autoservice;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.server.RunFiles;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.CopyManifest;
+import sfo.protocol.model.Destination;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Volume;
+
+/** Runs a sync from a snapshot, and stores with it what a restore on new appliances needs. */
+record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
+    private static final Duration CLEAN_UP = Duration.ofSeconds(30);
+
+    String sync(GroupDefinition group, AutoService service, Call call) throws HostException {
+        return new Copying(exec, place)
+                .withSnapshot(
+                        group.name(),
+                        service,
+                        call,
+                        snapshot -> snapshot.isPresent()
+                                ? copy(group, service, snapshot, call)
+                                : fromView(group, service, call));
+    }
+
+    private String fromView(GroupDefinition group, AutoService service, Call call) throws HostException {
+        try {
+            Optional<Path> view;
+            try {
+                view = views.open(group.name(), group.volume(service.volume()).orElseThrow(), service, call);
+            } catch (HostException e) {
+                return withoutView(group, service, e, call);
+            }
+            return copy(group, service, view, call);
+        } catch (HostException e) {
+            views.requireIntact(group.name(), service);
+            throw e;
+        } finally {
+            views.close(group.name(), service, Call.within(CLEAN_UP));
+        }
+    }
+
+    /** Still copies the files. The run fails if it thereby misses LUNs. */
+    private String withoutView(GroupDefinition group, AutoService service, HostException cause, Call call)
+            throws HostException {
+        views.close(group.name(), service, call);
+        String summary = copy(group, service, Optional.empty(), call) + "; the snapshot failed: " + cause.getMessage();
+        if (service.path().isEmpty()
+                && group.targets().stream()
+                        .flatMap(target -> target.luns().stream())
+                        .anyMatch(lun -> lun.volume().equals(service.volume()))) {
+            throw new HostException(summary, cause);
+        }
+        return summary;
+    }
+
+    private String copy(GroupDefinition group, AutoService service, Optional<Path> snapshot, Call call)
+            throws HostException {
+        Destination to = Destination.parse(service.destination());
+        Instant now = Instant.now();
+        Map<String, UUID> ids = identities(group);
+        try (ScratchDirectory scratch = ScratchDirectory.at(uploads.resolve(group.name() + "." + service.name()))) {
+            CopyMetadata metadata = new CopyMetadata(exec, to, scratch.path());
+            List<String> remarks = new ArrayList<>();
+            List<String> options = new ArrayList<>();
+            if (service.keepDeleted().isPresent()) {
+                options.addAll(metadata.keepDeleted(service.keepDeleted().get(), now, call));
+            }
+            metadata.writeManifest(
+                    new CopyManifest(group, service, now, ids, false, snapshot.isPresent(), true, Map.of(), Map.of()),
+                    call);
+            Optional<List<String>> owners = place.keepsOwners() ? metadata.ownerOptions(call) : Optional.of(List.of());
+            owners.ifPresent(options::addAll);
+            remarks.add(new Copying(exec, place).transfer(group.name(), service, snapshot, options, call));
+            listFiles(group.name(), service, snapshot, metadata.directory().resolve(RsyncCopy.FILE_LIST), call)
+                    .ifPresent(remarks::add);
+            for (Volume volume : service.copiesSecrets() ? group.volumes() : List.<Volume>of()) {
+                Path root = snapshot.isPresent() && volume.name().equals(service.volume())
+                        ? snapshot.get()
+                        : place.root(group.name(), volume.name());
+                StateSecrets.copy(
+                        root.resolve(".sfo"),
+                        metadata.directory().resolve(RsyncCopy.SECRETS).resolve(volume.name()));
+            }
+            Map<String, String> checksums = new HashMap<>(RsyncCopy.checksums(exec, metadata.directory(), call));
+            checksums.remove(RsyncCopy.MANIFEST);
+            metadata.publish(call);
+            CopyManifest manifest = new CopyManifest(
+                    group, service, now, ids, true, snapshot.isPresent(), owners.isPresent(), checksums, Map.of());
+            metadata.writeManifest(manifest, call);
+            remarks.addAll(remarks(manifest));
+            return String.join("; ", remarks);
+        }
+    }
+
+    /** Without a snapshot, only the destination knows what was copied. Returns a remark if it cannot be listed. */
+    private Optional<String> listFiles(String group, AutoService service, Optional<Path> snapshot, Path list, Call call)
+            throws HostException {
+        if (snapshot.isPresent()) {
+            Path source = new Copying(exec, place).sourceIn(snapshot.get(), group, service, call);
+            new RsyncCopy(exec, Destination.parse(source.toString())).list(list, call);
+            return Optional.empty();
+        }
+        try {
+            new RsyncCopy(exec, Destination.parse(service.destination())).list(list, call);
+            return Optional.empty();
+        } catch (HostException writeOnly) {
+            RunFiles.delete(list);
+            return Optional.of(
+                    "a restore cannot check this copy, because it cannot be listed: " + writeOnly.getMessage());
+        }
+    }
+
+    /** Stores the manifest on the volume, so that the next snapshot contains it. */
+    CopyManifest describeStream(GroupDefinition group, AutoService service, SnapshotVolume volume, Call call)
+            throws HostException {
+        CopyManifest manifest = new CopyManifest(
+                group,
+                service,
+                Instant.now(),
+                identities(group),
+                true,
+                true,
+                true,
+                Map.of(),
+                volume.mountedDatasets(call));
+        place.write(
+                group.name(),
+                service.volume(),
+                RsyncCopy.streamManifest(service.name()),
+                manifest.text().getBytes(StandardCharsets.UTF_8));
+        return manifest;
+    }
+
+    List<String> send(CopyManifest manifest, SnapshotVolume volume, String name, Optional<String> since, Call call)
+            throws HostException {
+        AutoService service = manifest.service();
+        Destination to = Destination.parse(service.destination());
+        if (!service.copiesSecrets()) {
+            volume.redact(name, StateSecrets.CONFIDENTIAL, call);
+        }
+        volume.send(name, since, to, call);
+        List<String> remarks = new ArrayList<>(remarks(manifest));
+        try {
+            volume.describeSent(name, manifest, to, call);
+        } catch (HostException e) {
+            if (!String.valueOf(e.getMessage()).contains("permission denied")) {
+                throw e;
+            }
+            remarks.add(
+                    "left out: the group's definition, which sfo restore needs (at the destination, run: zfs allow USER userprop "
+                            + to.text() + ")");
+        }
+        return remarks;
+    }
+
+    private List<String> remarks(CopyManifest manifest) throws HostException {
+        return CopyRemarks.of(
+                manifest,
+                place.foreignMounts(manifest.group().name(), manifest.service().volume()));
+    }
+
+    private Map<String, UUID> identities(GroupDefinition group) {
+        Map<String, UUID> ids = new HashMap<>();
+        for (Volume volume : group.volumes()) {
+            try {
+                VolumeIdentity.read(place.root(group.name(), volume.name()))
+                        .ifPresent(identity -> ids.put(volume.name(), identity.id()));
+            } catch (HostException unavailable) {
+                // The status reports that volume's fault, which must not stop the copy of another.
+            }
+        }
+        return ids;
+    }
+}

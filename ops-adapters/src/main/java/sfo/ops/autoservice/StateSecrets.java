@@ -1,0 +1,43 @@
+package sfo.ops.autoservice;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.regex.Pattern;
+import sfo.ops.api.HostException;
+import sfo.ops.server.RunFiles;
+
+/** The files in a volume's {@code .sfo} that hold passwords, CHAP secrets, the domain account and Samba's ID mappings. */
+public final class StateSecrets {
+    /** The directories that a copy without secrets lacks. */
+    static final List<String> CONFIDENTIAL = List.of(".sfo/private", ".sfo/chap");
+
+    public static final List<String> DIRECTORIES = List.of("private", "state", "chap");
+
+    private static final Pattern NEEDED = Pattern.compile(
+            "private/(passdb|secrets)\\.tdb|state/(account_policy|group_mapping|share_info|winbindd_idmap)\\.tdb|chap/[^.].*");
+
+    private StateSecrets() {}
+
+    /** Writes in place, because the agent puts back a database that is replaced. No server may be using {@code to}. */
+    public static void copy(Path from, Path to) throws HostException {
+        for (String directory : DIRECTORIES) {
+            for (Path file : RunFiles.list(from.resolve(directory))) {
+                Path path = from.relativize(file);
+                if (NEEDED.matcher(path.toString()).matches() && Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+                    RunFiles.folder(to.resolve(directory), directory.equals("state") ? "rwxr-xr-x" : "rwx------");
+                    try {
+                        Files.setPosixFilePermissions(
+                                Files.write(to.resolve(path), Files.readAllBytes(file)),
+                                PosixFilePermissions.fromString("rw-------"));
+                    } catch (IOException e) {
+                        throw new HostException("cannot copy " + file + ": " + e, e);
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,161 @@
+package sfo.ops.offsite;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.SiteCopies.Check;
+import sfo.ops.api.SiteCopies.Copy;
+import sfo.ops.autoservice.RsyncCopy;
+import sfo.ops.autoservice.SnapshotVolume;
+import sfo.ops.autoservice.StateSecrets;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.fs.ManifestProperties;
+import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.fs.PoolVolume;
+import sfo.ops.volume.fs.Zfs;
+import sfo.ops.volume.fs.ZfsFeatures;
+import sfo.protocol.model.CopyManifest;
+import sfo.protocol.model.Destination;
+import sfo.protocol.model.Names;
+import sfo.protocol.model.Volume;
+
+/**
+ * Received ZFS datasets. A stream cannot replace the mounted root of a volume, so that one is received beside it, and its
+ * files are moved over.
+ */
+record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
+    private String dataset() {
+        return Destination.parse(location).text();
+    }
+
+    private Zfs there() {
+        Destination at = Destination.parse(location);
+        return at.host().isPresent() ? new Zfs(exec, SnapshotVolume.at(at)) : local;
+    }
+
+    private List<String> snapshots(Call call) throws HostException {
+        return CopySource.newestFirst(new PoolVolume(exec, there(), dataset(), Path.of("/")).names(call));
+    }
+
+    /** A snapshot gets its manifest when all its datasets have arrived. */
+    @Override
+    public List<Copy> find(Call call) throws HostException {
+        for (String snapshot : snapshots(call)) {
+            Optional<String> manifest = new ManifestProperties(there(), dataset() + "@" + snapshot).read(call);
+            if (manifest.isPresent()) {
+                return List.of(new Copy(location, snapshot, CopyManifest.parse(manifest.get())));
+            }
+        }
+        return List.of();
+    }
+
+    /** The child datasets that have the snapshot, relative to the copy, parents first. */
+    private List<String> children(Copy copy, Call call) throws HostException {
+        return there().snapshots(dataset(), call).stream()
+                .filter(name -> name.startsWith(dataset() + "/") && name.endsWith("@" + copy.snapshot()))
+                .map(name -> name.substring(dataset().length() + 1, name.indexOf('@')))
+                .sorted()
+                .toList();
+    }
+
+    @Override
+    public Check check(Copy copy, Call call) throws HostException {
+        List<String> children = children(copy, call);
+        List<String> remarks = new ArrayList<>();
+        snapshots(call).stream()
+                .limit(1)
+                .filter(newest -> !newest.equals(copy.snapshot()))
+                .forEach(newest -> remarks.add("the later snapshot " + newest + " is incomplete, and is not used"));
+        children.stream()
+                .filter(child -> !copy.manifest().datasets().containsKey(child))
+                .forEach(child -> remarks.add("dataset " + child
+                        + " was not mounted in the volume, and is not restored; fetch it with zfs send"));
+        return new Check(
+                copy.manifest().datasets().keySet().stream()
+                        .filter(child -> !children.contains(child))
+                        .sorted()
+                        .map(child -> "dataset " + child + " lacks snapshot " + copy.snapshot())
+                        .toList(),
+                remarks);
+    }
+
+    @Override
+    public void restore(Copy copy, CopySource.Target target, Call call) throws HostException {
+        Volume volume = target.volume();
+        String root = volume.dataset().orElse(volume.pool(target.group().name()));
+        String staging =
+                root.split("/", 2)[0] + "/sfo-restore." + target.group().name() + "." + volume.name();
+        String received = staging + "/received";
+        List<String> children = children(copy, call).stream()
+                .filter(copy.manifest().datasets()::containsKey)
+                .toList();
+        destroy(staging, call);
+        for (String child : children) {
+            destroy(root + "/" + child, call); // Left by an interrupted restore.
+        }
+        local.need(call, "zfs", "create", "-o", "mountpoint=none", staging);
+        receive(dataset(), copy, received, call);
+        moveFiles(received, "", target, call);
+        for (String child : children) {
+            String path = Names.path(copy.manifest().datasets().getOrDefault(child, child));
+            String name = root + "/" + child;
+            receive(dataset() + "/" + child, copy, received, call);
+            if (volume.hasPool()
+                    && path.equals(child)
+                    && local.isThere(name.substring(0, name.lastIndexOf('/')), call)) {
+                local.needFree(call, "zfs", "rename", received, name);
+                mount(name, call);
+            } else {
+                moveFiles(received, path, target, call);
+            }
+        }
+        destroy(staging, call);
+    }
+
+    private void receive(String source, Copy copy, String into, Call call) throws HostException {
+        there().send(source + "@" + copy.snapshot(), Optional.empty(), local, into, call);
+        // Without the snapshot, each moved file frees its space.
+        local.needFree(call, "zfs", "destroy", into + "@" + copy.snapshot());
+    }
+
+    private void moveFiles(String received, String path, CopySource.Target target, Call call) throws HostException {
+        // The mount points of a volume's own pool are relative to the volume's parent directory.
+        Path base = target.volume().hasPool() ? Path.of("/", target.volume().name()) : target.root();
+        String directory = ".sfo/received";
+        for (Map.Entry<String, String> acl :
+                new ZfsFeatures(local).aclProperties(received, call).entrySet()) {
+            local.set(acl.getKey(), acl.getValue(), received, call);
+        }
+        local.set("mountpoint", base.resolve(directory).toString(), received, call);
+        mount(received, call);
+        Path from = target.root().resolve(directory);
+        if (Mounts.at(from).isEmpty()) {
+            throw new HostException("dataset " + received + " is not mounted at " + from);
+        }
+        if (path.isEmpty()) {
+            StateSecrets.copy(from.resolve(".sfo"), target.root().resolve(".sfo"));
+        }
+        List<String> options = new ArrayList<>(target.options());
+        options.addAll(List.of("--remove-source-files", "--no-inc-recursive"));
+        exec.need(call, "mkdir", "-p", target.root().resolve(path).toString());
+        new RsyncCopy(exec, Destination.parse(from.toString()))
+                .download(target.root().resolve(path), options, call);
+        destroy(received, call);
+    }
+
+    private void mount(String name, Call call) throws HostException {
+        if (!local.get("mounted", name, call).equals("yes")) {
+            local.mount(name, call);
+        }
+    }
+
+    private void destroy(String name, Call call) throws HostException {
+        if (local.isThere(name, call)) {
+            local.needFree(call, "zfs", "destroy", "-r", name);
+        }
+    }
+}
