@@ -25,7 +25,13 @@ final class CommandSections {
             new Section("Shares and services", ShareSubcommands.ALL)
                     .and(List.of(TargetCommands.class))
                     .and(ServiceSubcommands.ALL),
-            new Section("Volumes and backups", List.of(CdpCommands.class, SnapshotCommands.class, BackupCommands.class, RestoreCommand.class))
+            new Section(
+                            "Volumes and backups",
+                            List.of(
+                                    CdpCommands.class,
+                                    SnapshotCommands.class,
+                                    BackupCommands.class,
+                                    RestoreCommand.class))
                     .and(FailoverSubcommands.CHECKPOINTS),
             new Section("Setup and administration", ApplianceSubcommands.PLUGINS)
                     .and(List.of(SwitchCommands.class))

@@ -131,7 +131,7 @@ final class RestoreCommand extends Subcommand {
             return Answer.of(
                     ExitCode.USAGE,
                     "Group " + group + " does not fit these appliances. No changes were made. See: sfo restore --help\n"
-                            + e.getMessage().replaceAll("(?m)^" + group + "(:\\d+)?: ", ""));
+                            + String.valueOf(e.getMessage()).replaceAll("(?m)^" + group + "(:\\d+)?: ", ""));
         }
     }
 

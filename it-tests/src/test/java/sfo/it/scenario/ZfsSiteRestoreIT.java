@@ -34,12 +34,13 @@ class ZfsSiteRestoreIT extends Scenario {
         a.sh("cd " + TANK + "/data; ln letter hard; chown alice letter");
         a.sfo.must("auto run stream");
         HostFiles.writeLetter(a, "luns");
-a.sfo.must("auto create demo files --sync --at @monthly --to " + vault + "/files");
-a.sfo.must("auto run files");
-assertThat(a.sh("cd " + vault + "/files; cat luns/letter home/letter")).isEqualTo(HostFiles.LETTER.repeat(2));
-assertThat(a.sh("zfs list -Hr -t all -o name demo.tank | grep -v @stream")).hasLineCount(2);
-a.sfo.must("restore demo --dry-run --from " + vault + "/files");
-a.sh("zpool export back");
+        a.sfo.must("auto create demo files --sync --at @monthly --to " + vault + "/files");
+        a.sfo.must("auto run files");
+        assertThat(a.sh("cd " + vault + "/files; cat luns/letter home/letter")).isEqualTo(HostFiles.LETTER.repeat(2));
+        assertThat(a.sh("zfs list -Hr -t all -o name demo.tank | grep -v @stream"))
+                .hasLineCount(2);
+        a.sfo.must("restore demo --dry-run --from " + vault + "/files");
+        a.sh("zpool export back");
 
         startPair();
         a.sh("zpool import -o cachefile=none -d " + vault + " back");

@@ -41,7 +41,7 @@ public interface Host {
 
     default VolumeSnapshots snapshots() throws HostException {
         throw new HostException("this host has no snapshots");
-}
+    }
 
     /** Empty if this host cannot restore off-site copies. */
     default Optional<SiteCopies> siteCopies() {

@@ -44,14 +44,14 @@ public final class VolumeServices implements ServiceRuns {
     }
 
     public VolumeServices(Path run, Exec exec, Place place, VolumeGuard guard) {
-        
+
         this(run, exec, place, guard, SyncViews.NONE, run);
     }
 
     /** @param uploads a directory with room for a list of a volume's files */
     public VolumeServices(Path run, Exec exec, Place place, VolumeGuard guard, SyncViews views, Path uploads) {
         this.restorable = new RestorableSync(exec, place, views, uploads);
-this.guard = guard;
+        this.guard = guard;
         this.place = place;
         this.gate = new Gate(run, exec, place, views);
         this.copying = new Copying(exec, place);
@@ -254,9 +254,17 @@ this.guard = guard;
     public List<String> sendRestorable(
             GroupDefinition group, AutoService service, String name, Optional<String> since, Call call)
             throws HostException {
-        CopyManifest manifest = gate.pass(group.name(), service, call, tagged -> restorable.describeStream(group, service, need(group.name(), service), tagged));
-snapshot(group.name(), service, name, call);
-return gate.pass(group.name(), service, call, tagged -> restorable.send(manifest, need(group.name(), service), name, since, tagged));
+        CopyManifest manifest = gate.pass(
+                group.name(),
+                service,
+                call,
+                tagged -> restorable.describeStream(group, service, need(group.name(), service), tagged));
+        snapshot(group.name(), service, name, call);
+        return gate.pass(
+                group.name(),
+                service,
+                call,
+                tagged -> restorable.send(manifest, need(group.name(), service), name, since, tagged));
     }
 
     @Override

@@ -230,14 +230,16 @@ public final class LinuxHost implements Host, AutoCloseable {
                 faults);
         MountedViews views = new MountedViews(
                 exec,
-                this::mountPoint, mirror::copyOfPrimary,
+                this::mountPoint,
+                mirror::copyOfPrimary,
                 settings.data().resolve("sync"),
                 settings.run().resolve("sync"));
         services = new VolumeServices(
                 settings.run().resolve("auto"),
                 exec,
                 mounted,
-                volumeSnapshots, views,
+                volumeSnapshots,
+                views,
                 settings.data().resolve("sync"));
         siteCopies = new VolumeRestores(exec, new Zfs(exec, List.of()), mounted, settings.appliance());
         families.put("auto-service", List.of(services.adapter()));

@@ -1,13 +1,11 @@
 package sfo.ops.offsite;
 
-import java.util.function.BiFunction;
-import java.util.List;
-import sfo.ops.volume.fs.Zfs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -15,6 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -26,6 +25,7 @@ import sfo.ops.server.RunFiles;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.ScratchSpace;
 import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.fs.Zfs;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Volume;
@@ -34,7 +34,8 @@ import sfo.protocol.model.Volume;
 public final class MountedViews implements SyncViews {
     private static final Logger LOG = LoggerFactory.getLogger(MountedViews.class);
 
-    private final Exec exec; private final BiFunction<String, String, Path> mountPoints;
+    private final Exec exec;
+    private final BiFunction<String, String, Path> mountPoints;
 
     private final PointInTimeCopy.Factory copies;
     private final Path data;
@@ -49,8 +50,14 @@ public final class MountedViews implements SyncViews {
      * @param data the directory for saved blocks
      * @param run a directory that is cleared at boot
      */
-    public MountedViews(Exec exec, BiFunction<String, String, Path> mountPoints, PointInTimeCopy.Factory copies, Path data, Path run) {
-        this.exec = exec; this.mountPoints = mountPoints;
+    public MountedViews(
+            Exec exec,
+            BiFunction<String, String, Path> mountPoints,
+            PointInTimeCopy.Factory copies,
+            Path data,
+            Path run) {
+        this.exec = exec;
+        this.mountPoints = mountPoints;
 
         this.copies = copies;
         this.data = data;
@@ -83,20 +90,27 @@ public final class MountedViews implements SyncViews {
 
     @Override
     public Optional<Path> open(String group, Volume volume, AutoService service, Call call) throws HostException {
-        boolean zfs = volume.fileSystem() == Volume.FileSystem.ZFS; if (!zfs && !volume.hasManagedMirror()) {
+        boolean zfs = volume.fileSystem() == Volume.FileSystem.ZFS;
+        if (!zfs && !volume.hasManagedMirror()) {
             return Optional.empty();
         }
         close(group, service, call);
         String key = key(group, service);
         RunFiles.folder(run.resolve(key), "rwx------");
         RunFiles.write(marker(key), Json.text(volume));
-        if (zfs) { return Optional.of(datasetView(group, service).open(call)); } mountBlocks(group, volume, key, call);
+        if (zfs) {
+            return Optional.of(datasetView(group, service).open(call));
+        }
+        mountBlocks(group, volume, key, call);
         return Optional.of(point(key));
     }
 
-    private DatasetView datasetView(String group, AutoService service) { return new DatasetView(exec, new Zfs(exec, List.of()), mountPoints.apply(group, service.volume()), ".sync-" + service.name()); }
+    private DatasetView datasetView(String group, AutoService service) {
+        return new DatasetView(
+                exec, new Zfs(exec, List.of()), mountPoints.apply(group, service.volume()), ".sync-" + service.name());
+    }
 
-private void mountBlocks(String group, Volume volume, String key, Call call) throws HostException {
+    private void mountBlocks(String group, Volume volume, String key, Call call) throws HostException {
         if (!new ScratchSpace(data).isAmple()) {
             throw new HostException("the disk of " + data + " is nearly full");
         }
@@ -172,10 +186,14 @@ private void mountBlocks(String group, Volume volume, String key, Call call) thr
                 return;
             }
             Volume volume = Json.read(stored, Volume.class);
-            if (volume.fileSystem() == Volume.FileSystem.ZFS) { datasetView(group, service).close(call); } else { Mounts.clearDead(exec, point(key), call);
-            // Removing the mount point also detaches the view in the namespaces of servers that started meanwhile.
-            RunFiles.delete(point(key));
-            copies.copy(group, volume, data.resolve(key), run.resolve(key)).drop(call); }
+            if (volume.fileSystem() == Volume.FileSystem.ZFS) {
+                datasetView(group, service).close(call);
+            } else {
+                Mounts.clearDead(exec, point(key), call);
+                // Removing the mount point also detaches the view in the namespaces of servers that started meanwhile.
+                RunFiles.delete(point(key));
+                copies.copy(group, volume, data.resolve(key), run.resolve(key)).drop(call);
+            }
             RunFiles.delete(data.resolve(key));
             RunFiles.delete(run.resolve(key));
         }
