@@ -44,6 +44,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** Observes this appliance through its other operations. */
 public final class LocalMonitoring implements MonitoringOperations {
@@ -198,6 +199,8 @@ public final class LocalMonitoring implements MonitoringOperations {
                                     claim,
                                     full.stream()
                                             .filter(reason -> !quick.reasons().contains(reason))
+                                            // A grace period ends before the next check. The status reports it.
+                                            .filter(reason -> !ReasonCode.NFS_GRACE.isOf(reason))
                                             .toList())));
         }
         List<Reason> reasons = Stream.concat(quick.reasons().stream(), more.stream())
