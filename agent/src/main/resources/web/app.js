@@ -12,6 +12,7 @@ import { live, startPolling } from './live.js';
 import { clusterOf } from './model.js';
 import { adviceList, overviewPage } from './overview.js';
 import { servicesPage, sharesPage, targetsPage } from './resources.js';
+import { snapshotsPage } from './snapshots.js';
 import { systemPage } from './system.js';
 import { startTheme, themeButton } from './theme.js';
 import { volumesPage } from './volumes.js';
@@ -23,6 +24,7 @@ const PAGES = [
   { id: 'shares', title: 'Shares', render: sharesPage },
   { id: 'targets', title: 'iSCSI targets', render: targetsPage },
   { id: 'services', title: 'Auto-services', render: servicesPage },
+  { id: 'snapshots', title: 'Snapshots', render: snapshotsPage },
   { id: 'history', title: 'History', render: historyPage },
   { id: 'backups', title: 'Config backups', render: backupsPage },
   { id: 'system', title: 'System', render: systemPage },

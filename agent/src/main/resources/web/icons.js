@@ -20,6 +20,7 @@ const PATHS = {
   shares: 'M3 5h6l2 3h10v11H3z',
   targets: `${RING}M12 8a4 4 0 1 0 0 8 4 4 0 0 0 0-8`,
   services: 'M4 5h16v15H4zM4 10h16M8 3v4M16 3v4',
+  snapshots: 'M3 7h4l2-3h6l2 3h4v13H3zM12 9.5a3.5 3.5 0 1 0 0 7 3.5 3.5 0 0 0 0-7',
   history: `${RING}M12 7v5l3.5 2`,
   backups: 'M3 4h18v5H3zM5 9v11h14V9M10 13h4',
   system: 'M9 3v5M15 3v5M6 8h12v4a6 6 0 0 1-12 0zM12 18v3',

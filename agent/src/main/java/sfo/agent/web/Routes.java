@@ -1,5 +1,6 @@
 package sfo.agent.web;
 
+import com.fasterxml.jackson.annotation.JsonRawValue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -38,6 +39,10 @@ public record Routes(
             "svg", "image/svg+xml");
     /** A path segment that cannot be taken for an option or a file of arguments. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][\\w.-]{0,252}");
+    /** The route that the group's active appliance answers, because only it knows the runs. */
+    private static final String SERVICES_OF_GROUP = "services 1";
+
+    private static final String SNAPSHOTS = "snapshots 1";
     /**
      * The command for each route, keyed by the first path segment and the number of further segments, which become its
      * arguments.
@@ -54,6 +59,8 @@ public record Routes(
             Map.entry("shares 0", "share list"),
             Map.entry("targets 0", "target list"),
             Map.entry("services 0", "auto list"),
+            Map.entry(SERVICES_OF_GROUP, "auto list"),
+            Map.entry(SNAPSHOTS, "snapshot list"),
             Map.entry("backups 0", "backup list"),
             Map.entry("backups 3", "backup diff"),
             Map.entry("plugins 0", "plugin list"),
@@ -62,6 +69,9 @@ public record Routes(
 
     private record Overview(
             @com.fasterxml.jackson.annotation.JsonUnwrapped Observation observation, List<ActiveAlert> alerts) {}
+
+    /** @param warnings why the list may be incomplete */
+    private record Snapshots(@JsonRawValue String snapshots, List<String> warnings) {}
 
     Response get(String path) throws IOException {
         return switch (path) {
@@ -89,7 +99,8 @@ public record Routes(
     }
 
     private Response command(List<String> segments) {
-        String command = COMMANDS.get(segments.get(0) + " " + (segments.size() - 1));
+        String route = segments.get(0) + " " + (segments.size() - 1);
+        String command = COMMANDS.get(route);
         if (command == null
                 || !segments.stream().allMatch(segment -> NAME.matcher(segment).matches())) {
             return notFound();
@@ -97,14 +108,41 @@ public record Routes(
         List<String> arguments = new ArrayList<>(List.of(command.split(" ")));
         arguments.addAll(segments.subList(1, segments.size()));
         arguments.add("--json");
-        RemoteCommand.Output output = commands.apply(arguments);
+        RemoteCommand.Output output =
+                route.equals(SERVICES_OF_GROUP) ? onActive(segments.get(1), arguments) : commands.apply(arguments);
         if (output.out().isBlank()) {
             return Response.text(503, output.err().strip());
+        }
+        if (route.equals(SNAPSHOTS) && output.exit() == ExitCode.DONE.code()) {
+            return Response.json(new Snapshots(
+                    output.out().strip(),
+                    output.err()
+                            .lines()
+                            .map(line -> line.replaceFirst("^warning: ", ""))
+                            .toList()));
         }
         // A refusal is a valid result of a check, so it also gets status 200.
         boolean answered = output.exit() == ExitCode.DONE.code() || output.exit() == ExitCode.REFUSED.code();
         int status = answered ? 200 : output.exit() == ExitCode.USAGE.code() ? 404 : 503;
         return new Response(status, Response.JSON, output.out().getBytes(StandardCharsets.UTF_8));
+    }
+
+    private RemoteCommand.Output onActive(String group, List<String> arguments) {
+        return observation.get().stream()
+                .flatMap(seen -> seen.status().groups().stream()
+                        .filter(view -> view.definition().name().equals(group)
+                                && !view.claim().isNone())
+                        .map(view -> view.claim().appliance())
+                        .filter(active -> !active.equals(seen.status().appliance())))
+                .findFirst()
+                .map(active -> operations
+                        .get()
+                        .peers()
+                        .run(active, new RemoteCommand(arguments, 80))
+                        .toCompletableFuture()
+                        .join()
+                        .output())
+                .orElseGet(() -> commands.apply(arguments));
     }
 
     private static Response file(String path) throws IOException {

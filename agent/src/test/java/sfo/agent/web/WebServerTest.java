@@ -77,6 +77,7 @@ class WebServerTest {
                     "shares",
                     "targets",
                     "services",
+                    "services/g1",
                     "backups",
                     "backups/a/16/17",
                     "plugins",
@@ -95,6 +96,8 @@ class WebServerTest {
             for (String path : List.of(
                     "/api/v1/failover/g1",
                     "/api/v1/status/nowhere",
+                    "/api/v1/services/nowhere",
+                    "/api/v1/snapshots/nowhere",
                     "/api/v1/status/-h",
                     "/api/v1/status/@x",
                     "/api/v1/",
