@@ -235,7 +235,7 @@ final class Assessor {
         Map<String, String> pools = new HashMap<>();
         for (Volume volume : group.volumes()) {
             travels.add(around.host().mountPoint(group.name(), volume.name()).toString());
-            // The file of a managed resource does not exist at boot.
+            // Skip a managed DRBD resource, because its configuration file does not exist at boot.
             volume.kind()
                     .hostName()
                     .filter(name -> volume.managedDrbd().isEmpty())

@@ -109,7 +109,7 @@ final class DrillTimer extends AbstractBehavior<DrillTimer.Command> {
                 Instant.now());
     }
 
-    /** A drill that cannot run now stays due. It does not hold up the groups after it. */
+    /** Handles the end of a drill. A drill that cannot run now stays due. It does not hold up the groups after it. */
     private Behavior<Command> ended(Ended c) {
         running.remove(c.group());
         if (c.answer().isEmpty()) {

@@ -48,7 +48,10 @@ final class EffectRunner {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final Duration LEASE = Duration.ofSeconds(2);
 
-    /** By then the servers' probes have closed their connections, which would make the list look outdated. */
+    /**
+     * Delays work by half a heartbeat interval. By then the server probes have closed their connections, which would
+     * make the cached list of client connections look outdated.
+     */
     private static final Executor BETWEEN_TICKS =
             CompletableFuture.delayedExecutor(Timings.HEARTBEAT.toMillis() / 2, TimeUnit.MILLISECONDS, Runnable::run);
 

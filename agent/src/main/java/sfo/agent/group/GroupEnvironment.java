@@ -64,7 +64,7 @@ public record GroupEnvironment(
             return CompletableFuture.completedFuture(Optional.empty());
         }
 
-        /** A message of this appliance has arrived through the cluster's transport. */
+        /** Records that a message from the given appliance has arrived through the cluster's transport. */
         default void heardDirectly(String appliance) {}
 
         /** Sends a hello to every peer. Each group receives the answers. */

@@ -243,7 +243,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
         try {
             decision = MemberRules.on(me, state, memory, now(state), input);
         } catch (RuntimeException e) {
-            // The actor continues, and the operator is answered.
+            // Keep the actor running, and answer the operator.
             context.getLog().error("group {}: failed to handle {}", me.group(), input, e);
             if (input instanceof Input.Request wanted) {
                 operators.answer(

@@ -99,7 +99,7 @@ final class HostFindings {
 
     private List<Reason> certificates() throws IOException, CertificateException {
         List<Reason> found = new ArrayList<>();
-        // A file that was replaced by hand is not in use yet.
+        // Check the loaded certificates, because a file that was replaced by hand is not in use yet.
         around.expiries()
                 .get()
                 .forEach((file, expiry) -> HostRules.certificate(around.self(), file.toString(), expiry, Instant.now())

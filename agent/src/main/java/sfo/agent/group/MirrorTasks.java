@@ -108,7 +108,10 @@ final class MirrorTasks {
         }
     }
 
-    /** No volume writes alone while another still reaches its replica, so the replicas stay crash-consistent. */
+    /**
+     * Closes the links together. No volume writes standalone while another still reaches its replica, so the replicas
+     * stay crash-consistent.
+     */
     private void endLinks(String group, List<Link> links) throws HostException {
         List<Link> rest = links.subList(1, links.size());
         mirror().endLink(
@@ -119,7 +122,7 @@ final class MirrorTasks {
                         call());
     }
 
-    /** Also lets the writes complete that wait for the replica under the policy BLOCK. */
+    /** Disconnects the mirror, and releases any writes that are waiting for the replica under the policy BLOCK. */
     private void endLink(String group, Volume volume) throws HostException {
         if (volume.onLinkLoss() == Volume.LinkLoss.BLOCK
                 && mirror().state(group, volume, call()).sync() == Sync.BLOCKED) {
@@ -174,7 +177,7 @@ final class MirrorTasks {
         Optional.ofNullable(begun.get(answer.target())).ifPresent(waiting -> waiting.complete(answer.refused()));
     }
 
-    /** The stage's value is the error, or empty. */
+    /** Disconnects the volume's mirror. The stage's value is the error, or empty. */
     CompletionStage<String> disconnect(String group, Volume volume) {
         return around.runner()
                 .waiting(() -> {

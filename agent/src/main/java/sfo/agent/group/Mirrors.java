@@ -151,7 +151,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
         });
     }
 
-    /** May be called on any thread. */
+    /** Reports a change in one of the group's mirrors. May be called on any thread. */
     private void changed(String group) {
         self.tell(new In(group, new MirrorInput.Changed()));
     }

@@ -17,7 +17,7 @@ interface PeerSums {
     Duration LIMIT = Duration.ofSeconds(30);
     int TRIES = 3;
 
-    /** The stage may never complete. */
+    /** Sends the request. The stage may never complete. */
     CompletionStage<List<Long>> ask(String appliance, String group, Volume volume, long first, int count);
 
     /** Blocks until the peer answers, and retries after a timeout. */

@@ -61,7 +61,7 @@ final class PendingRequests {
         if (who == null) {
             return;
         }
-        // An undo continues the saga of its failover, whose steps still have the results of that time.
+        // An undo continues the saga of its failover, whose steps still hold the failover's results.
         boolean inherited = who.shown().isEmpty()
                 && (state.undo().isPresent() || state.ended().isPresent());
         for (Views.StepView step : SagaViews.steps(state)) {
