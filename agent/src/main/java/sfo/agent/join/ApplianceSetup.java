@@ -158,7 +158,10 @@ public final class ApplianceSetup implements AutoCloseable {
         }
     }
 
-    /** The settings file comes last, so that an agent never finds it without the keys. */
+    /**
+     * Links the staged files into place. The settings file comes last, so that an agent never finds it without the
+     * keys.
+     */
     private void publish(Settings settings) throws IOException {
         Tls.check(settings.tls(), settings.appliance());
         List<Path> files = staged();

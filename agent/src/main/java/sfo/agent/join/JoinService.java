@@ -48,7 +48,7 @@ public final class JoinService implements AutoCloseable {
         this.tokens = new TokenStore(settings, clock);
     }
 
-    /** A fault is only logged, because it must not keep the agent from serving its groups. */
+    /** Starts the service. A failure is only logged, because it must not keep the agent from serving its groups. */
     public static JoinService start(PeerRegistry registry, Clock clock) {
         JoinService service = new JoinService(registry, clock);
         try {
@@ -77,14 +77,17 @@ public final class JoinService implements AutoCloseable {
         return tokens.issue(validity, replaces);
     }
 
-    /** Returns how many tokens were still valid. */
+    /** Revokes all tokens, and returns how many were still valid. */
     public synchronized int revokeAll() throws IOException {
         int revoked = tokens.remove(entry -> true);
         stopListening();
         return revoked;
     }
 
-    /** A refusal leaves the token valid, so that the operator can correct a name or an address. */
+    /**
+     * Redeems a token and signs the new appliance's certificate. A refusal leaves the token valid, so that the operator
+     * can correct a name or an address.
+     */
     synchronized JoinRequest.Grant admit(JoinRequest request) throws JoinRefused {
         try {
             TokenStore.Entry token = tokens.find(request.secret())

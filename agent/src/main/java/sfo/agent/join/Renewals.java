@@ -42,7 +42,7 @@ public final class Renewals {
         this.client = client;
     }
 
-    /** Blocks for some seconds, and installs nothing. */
+    /** Obtains renewed certificates. Blocks for some seconds, and installs nothing. */
     public Issued obtain(Certificates current) throws CertificateRefused {
         RenewalRequest request = new RenewalRequest(
                 Base64.getEncoder().encodeToString(current.own().getPublicKey().getEncoded()));

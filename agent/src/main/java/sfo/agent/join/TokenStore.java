@@ -51,13 +51,15 @@ final class TokenStore {
         return new JoinToken.Issued(token.text(), expires);
     }
 
-    /** Empty if the token is unknown, used, revoked or expired. */
+    /** The token with this secret; empty if it is unknown, used, revoked or expired. */
     Optional<Entry> find(String secret) throws IOException {
         String hash = Secrets.hash(secret);
         return valid().stream().filter(entry -> entry.sha256().equals(hash)).findFirst();
     }
 
-    /** Returns how many valid tokens matched. The removal is on disk when this returns. */
+    /**
+     * Removes the matching tokens, and returns how many of them were valid. The removal is on disk when this returns.
+     */
     int remove(Predicate<Entry> matching) throws IOException {
         List<Entry> entries = valid();
         int before = entries.size();
