@@ -17,10 +17,13 @@ import sfo.it.cluster.Unchecked;
 
 /** The agent's start time, its use of processor and memory, and the cost of monitoring. */
 final class AgentBenchmark {
-    /** The JVM compiles a method after 200 calls, and periodic work runs every three or four seconds. */
+    /**
+     * The time for the JIT compiler to settle. It compiles a method after 200 calls, and periodic work runs every three
+     * or four seconds.
+     */
     private static final Duration WARM_UP = Duration.ofMinutes(14);
 
-    /** Long enough to include an inspection of the served resources. */
+    /** How long the idle agent is measured. It includes an inspection of the served resources. */
     private static final Duration IDLE = Duration.ofSeconds(60);
 
     private static final double TICKS_PER_SECOND = 100;
@@ -95,7 +98,7 @@ final class AgentBenchmark {
         });
     }
 
-    /** User and system time. */
+    /** The process's user and system time, in clock ticks. */
     private static double ticks(long pid) {
         String stat = Unchecked.get(() -> Files.readString(Path.of("/proc/" + pid + "/stat")));
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");

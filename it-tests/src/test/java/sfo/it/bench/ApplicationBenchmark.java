@@ -46,7 +46,7 @@ final class ApplicationBenchmark {
         pings = new Pings(cluster);
     }
 
-    /** Prints what has been measured, also if a run fails. */
+    /** Runs the benchmark and prints the results, even if a run fails. */
     static void measure(Benchmark bench, Engine engine, Set<Disruption> selected) {
         Set<Disruption> events = EnumSet.of(Disruption.NONE);
         events.addAll(selected);
@@ -150,7 +150,7 @@ final class ApplicationBenchmark {
         }
     }
 
-    /** What an upgrade of the package does to a running appliance. */
+    /** Restarts the agent, as a package upgrade does. */
     private void restartAgent(Node node) {
         node.stopAgent();
         node.start();

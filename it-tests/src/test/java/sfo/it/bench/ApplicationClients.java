@@ -23,7 +23,7 @@ import sfo.it.harness.Reply;
 final class ApplicationClients {
     private static final List<Program> PROGRAMS =
             List.of(Program.CREATE, Program.SQLITE, Program.GIT, Program.LARGE_COPY);
-    /** Keeps the programs' own load out of the figures. */
+    /** The pause between a program's operations, which keeps its own load out of the figures. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     private record Running(String name, boolean survivesFaults, RunningClient client) {}
@@ -74,7 +74,10 @@ final class ApplicationClients {
         }
     }
 
-    /** SQLite converts a read lock into a write lock, which the cifs client refuses without nobrl. */
+    /**
+     * Starts the programs on an SMB share. SQLite gets a mount with nobrl, without which the cifs client refuses to
+     * convert a read lock into a write lock.
+     */
     private void startOnSmb(String label, boolean survivesFaults, String share, String... options) {
         Mount mount = busy.mount(Protocol.SMB, share, options);
         Mount localLocks = busy.mount(

@@ -56,7 +56,7 @@ final class AutomaticBenchmark {
         return bench.spec().nodes("a", "b", Cluster.WITNESS);
     }
 
-    /** The fence devices only record their state. */
+    /** A cluster with fence devices that only record their state. */
     private ClusterSpec withFences() {
         return withWitness().tools("fence_dummy").beforeStart(cluster -> {
             for (Node member : cluster.members()) {
@@ -152,7 +152,7 @@ final class AutomaticBenchmark {
         }
     }
 
-    /** The kernel answers pings under any load, unless the lease has expired. */
+    /** Counts the unanswered pings. The kernel answers pings under any load, unless the lease has expired. */
     private static long lostPings(Cluster cluster, Duration time) {
         long sent = time.toSeconds() * 10;
         List<String> ping = List.of("ping", "-nq", "-i", "0.1", "-c", String.valueOf(sent), Cluster.ADDRESS);

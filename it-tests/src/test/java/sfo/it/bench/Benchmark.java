@@ -31,7 +31,7 @@ public final class Benchmark {
         this.slowDisks = slowDisks;
     }
 
-    /** Namespaces, and a volume of the demo's size. */
+    /** A cluster in namespaces, with a volume of the demo's size. */
     ClusterSpec spec() {
         ClusterSpec spec =
                 ClusterSpec.needing(Need.REAL_SERVERS, Need.LOCAL_AGENTS).volume("--size 256M");
@@ -40,7 +40,10 @@ public final class Benchmark {
                 : spec;
     }
 
-    /** The data directory holds the journal, and the files that back the volumes. The mount lasts until a power cut. */
+    /**
+     * Puts the data directory, with the journal and the backing files, on a disk of its own. The mount lasts until a
+     * power cut.
+     */
     private void addSystemDisk(Node node) {
         node.boot();
         node.sh(
@@ -48,14 +51,17 @@ public final class Benchmark {
                         .formatted(addDisk(node, "system", 8192), node.data()));
     }
 
-    /** Returns the device's path. */
+    /** Adds a disk, and returns its device's path. */
     String addDisk(Node node, String name, int mebibytes) {
         Disk disk = node.addDisk(name, mebibytes);
         disk.drive().setFlushTime(slowDisks ? SimulatedDisk.SLOW_FLUSH : Duration.ZERO);
         return disk.device();
     }
 
-    /** Runs the work. With slow disks, each appliance's flushes meanwhile become a figure, including those for clients. */
+    /**
+     * Runs the work. With slow disks, also records each appliance's number of flushes during it, including those for
+     * clients.
+     */
     <T> T countingFlushes(Cluster cluster, String name, Callable<T> work) {
         Map<Node, Long> before = new LinkedHashMap<>();
         cluster.nodes().forEach(node -> before.put(node, flushes(node)));
@@ -128,7 +134,7 @@ public final class Benchmark {
                 Unchecked.get(() -> cluster.real().lab.nfsClient(export, file, Duration.ofMillis(10))));
     }
 
-    /** Heartbeats tell the standby of the clients' connections, which it resets when it takes over. */
+    /** Waits for heartbeats to tell the standby of the clients' connections, which it resets when it takes over. */
     public static void awaitHeartbeats() {
         sleep(Duration.ofSeconds(3));
     }

@@ -19,11 +19,11 @@ import sfo.testing.SimulatedDisk;
 final class ClientBenchmark {
     private static final List<String> SIDES = List.of("active", "standby");
 
-    /** Prints microseconds. */
+    /** A script that runs sync and prints its duration in microseconds. */
     private static final String TIMED_SYNC =
             "start=${EPOCHREALTIME/[.,]}; sync -f $0; echo $((${EPOCHREALTIME/[.,]} - start))";
 
-    /** The FUSE front end's file has a page cache too. */
+    /** A script that drops cached data, including that of the FUSE front end's file. */
     private static final String DROP_CACHES = """
             for file in $(find $0 -name list -prune -o -size +4M -print; cat /sys/dev/block/$(mountpoint -d $0)/loop/backing_file); do
                 [ ! -e $file ] || dd if=$file iflag=nocache count=0
@@ -88,7 +88,10 @@ final class ClientBenchmark {
                                 .formatted(stack.root(), listedFiles));
     }
 
-    /** The machine's speed drifts, so the stacks take turns at each series, in an order that changes with the round. */
+    /**
+     * Runs every series once. The machine's speed drifts, so the stacks take turns at each series, in an order that
+     * changes with the round.
+     */
     private void runRound(Cluster cluster, List<Stack> stacks, int round) {
         List<Stack> turns = new ArrayList<>(stacks);
         Collections.rotate(turns, round);
@@ -104,7 +107,7 @@ final class ClientBenchmark {
         }
     }
 
-    /** The time of a write includes storing what is still in the server's memory. */
+    /** Times one workload. For writes, that includes flushing what is still in the server's memory. */
     private void time(Cluster cluster, Stack stack, ClientWorkload workload, String prefix) {
         if (workload.action() == Action.READ) {
             cluster.home().output("sh", "-ec", DROP_CACHES, stack.root());

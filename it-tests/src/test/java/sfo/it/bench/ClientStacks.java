@@ -60,9 +60,10 @@ final class ClientStacks {
         this.volumeMebibytes = 512 + 4 * lunMebibytes;
     }
 
-    /** Returns the baselines first. */
+    /** Starts the stacks and returns them, baselines first. */
     List<Stack> start() {
-        Drive single = addDrives(PLAIN).get(0); // Both get one, so that later devices have equal names.
+        // Both appliances get a drive, so that later devices have the same names on each.
+        Drive single = addDrives(PLAIN).get(0);
         List<Stack> groups = new ArrayList<>();
         for (String group : GROUPS) {
             groups.add(new Stack(
@@ -113,7 +114,10 @@ final class ClientStacks {
         return cluster.members().stream().map(member -> addDrive(member, name)).toList();
     }
 
-    /** A simulated disk slows the plain servers down, which flatters the ratios, so it is used only where needed. */
+    /**
+     * Adds a loop device or, only where needed, a simulated disk. That slows the plain servers down, which flatters the
+     * ratios.
+     */
     private Drive addDrive(Node node, String name) {
         int mebibytes = volumeMebibytes + 16;
         if (simulatedDisks) {

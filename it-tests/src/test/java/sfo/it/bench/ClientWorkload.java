@@ -44,7 +44,7 @@ record ClientWorkload(String protocol, Action action, int count, int kibibytes, 
         return series;
     }
 
-    /** Returns the milliseconds that it took. The names of its files start with the prefix. */
+    /** Runs the workload, and returns its duration in milliseconds. The names of its files start with the prefix. */
     double run(Cluster cluster, String url, String prefix) {
         Path program = NativeProgram.compile(
                 cluster,

@@ -33,7 +33,7 @@ final class DemoBenchmark {
         });
     }
 
-    /** The other build's medians are the limits. */
+    /** Compares with another build, whose medians become the limits. */
     static void compareWith(Benchmark bench, String mode, Path other) {
         bench.repeat("both demos", run -> {
             JsonNode theirs = demo(other, mode);

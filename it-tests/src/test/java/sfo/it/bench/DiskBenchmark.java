@@ -142,7 +142,7 @@ final class DiskBenchmark {
         transfer("iSCSI", "qemu-img", "convert", "-n", "-W", "-f", "raw", "-O", "raw", source().toString(), lun);
     }
 
-    /** Includes a final sync, so that nothing is left in the cache. */
+    /** Times a client's transfer. Includes a final sync, so that nothing is left in the cache. */
     private void transfer(String protocol, String... argv) {
         Unchecked.Action copy = () -> {
             cluster.real().client().output(argv);

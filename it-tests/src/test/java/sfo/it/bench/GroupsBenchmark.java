@@ -17,15 +17,15 @@ import sfo.it.cluster.Status;
 
 /** What many idle groups cost, and how far apart their automatic failovers end. */
 final class GroupsBenchmark {
-    /** Each group needs an address of the lab's network. */
+    /** The number of groups is limited because each needs an address in the lab's network. */
     static final int MAX_GROUPS = 100;
 
     private static final Duration SETTLE = Duration.ofSeconds(30);
 
-    /** Long enough to include an inspection of the served resources. */
+    /** How long the idle groups are measured. It includes an inspection of the served resources. */
     private static final Duration IDLE = Duration.ofSeconds(60);
 
-    /** Asking for the status earlier would take processor time from the failovers. */
+    /** The wait before the first status query, which would otherwise take processor time from the failovers. */
     private static final Duration UNDISTURBED = Duration.ofSeconds(12);
 
     private final Benchmark bench;

@@ -17,7 +17,7 @@ final class ImpactTable {
         columns.computeIfAbsent(impact.event(), event -> new ArrayList<>()).add(impact);
     }
 
-    /** Empty if nothing has been measured. */
+    /** The table's lines; empty if nothing has been measured. */
     List<String> lines() {
         List<Impact> all = columns.values().stream().flatMap(List::stream).toList();
         if (all.isEmpty()) {

@@ -99,7 +99,10 @@ final class JournalBenchmark {
         }
     }
 
-    /** A gzip stream can have several members, so everything after the ordinal is compressed only once. */
+    /**
+     * Appends copies of an edit's events to the journal. A gzip stream can have several members, so everything after
+     * the ordinal is compressed only once.
+     */
     private static void append(DB db, int entity, long last, List<PersistentMessage> edit) throws IOException {
         for (int i = 0; i < edit.size(); i++) {
             PersistentMessage event = edit.get(i);

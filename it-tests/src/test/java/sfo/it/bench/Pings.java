@@ -11,7 +11,7 @@ import sfo.ops.exec.Exec;
 final class Pings {
     private final IoLog replies = new IoLog();
 
-    /** Returns after the first reply. */
+    /** Starts pinging, and returns after the first reply. */
     Pings(Cluster cluster) {
         List<String> argv = cluster.real().client().command(List.of("ping", "-n", "-i", "0.01", Cluster.ADDRESS));
         Process ping = Unchecked.get(() -> new Exec().follow(argv, line -> {

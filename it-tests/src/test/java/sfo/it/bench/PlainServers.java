@@ -6,7 +6,10 @@ import sfo.it.cluster.Node;
 
 /** Samba, NFS-Ganesha and tgt with their default behaviour, on an appliance's own address. */
 final class PlainServers {
-    /** A loop device may still have the dirty limit of a volume whose appliance was killed. */
+    /**
+     * A script that mounts a device and resets its dirty limit, which a loop device may have kept from a killed
+     * appliance's volume.
+     */
     private static final String MOUNT = """
             mkfs.ext4 -q -E nodiscard,assume_storage_prezeroed=1 "$0"
             mount --mkdir "$0" "$1"
@@ -56,7 +59,7 @@ final class PlainServers {
         return "/srv/" + name;
     }
 
-    /** Returns before the servers answer. */
+    /** Starts the servers, without waiting for them to answer. */
     void start(int lunMebibytes) {
         List<String> argv = new ArrayList<>(List.of("bash", "-ec", START, node.address(), lunMebibytes + "M"));
         argv.addAll(names);

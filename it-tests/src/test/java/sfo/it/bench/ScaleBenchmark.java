@@ -10,7 +10,10 @@ import sfo.it.cluster.Unchecked;
 
 /** How long a large volume takes to be created, and to be mirrored again after a reboot and after a power cut. */
 final class ScaleBenchmark {
-    /** The agent stops its groups in order only if systemd reports a shutdown. A lab appliance has no systemd. */
+    /**
+     * A script that simulates a system shutdown. The agent stops its groups cleanly only if systemd reports one, and a
+     * lab appliance has no systemd.
+     */
     private static final String SHUT_DOWN = """
             mkdir -p /run/systemd/system /run/stub
             printf '#!/bin/sh\\necho stopping\\n' >/run/stub/systemctl

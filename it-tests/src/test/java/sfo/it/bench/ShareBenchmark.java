@@ -21,15 +21,22 @@ import sfo.it.cluster.Unchecked;
 public final class ShareBenchmark {
     private static final int LUN_MEBIBYTES = 16;
 
-    /** By the number of shares. Pacemaker takes minutes with more. */
+    /** The product to compare with, by number of shares. Pacemaker takes minutes with more shares than these. */
     private static final Map<Integer, OtherProduct> BASELINES =
             Map.of(1, OtherProduct.KEEPALIVED, 10, OtherProduct.PACEMAKER, 100, OtherProduct.PACEMAKER);
 
-    /** A tickle ACK has the sequence and acknowledgement numbers 0. */
+    /** Drops tickle ACKs, which are recognized by sequence and acknowledgement numbers of 0. */
     private static final String DROP_TICKLES =
             "table bridge bench { chain tickles { type filter hook forward priority 0; tcp sequence 0 tcp ackseq 0 drop; }; }";
 
-    /** Milliseconds from the command to its end and to I/O on the first and last export, and those without a ping reply. */
+    /**
+     * The timings of one failover, in milliseconds.
+     *
+     * @param command the duration of the command
+     * @param first from the command's start to I/O on the first export
+     * @param last from the command's start to I/O on the last export
+     * @param outage the time without a ping reply
+     */
     private record Failover(double command, double first, double last, double outage) {}
 
     private ShareBenchmark() {}
@@ -77,7 +84,10 @@ public final class ShareBenchmark {
         }
     }
 
-    /** A client retransmits less often the longer it has waited, so each run fails over later. */
+    /**
+     * Compares failovers with and without tickle ACKs. Each run fails over later, because a client retransmits less
+     * often the longer it has waited.
+     */
     static void tickles(Benchmark bench) {
         String with = "command to first good I/O, with tickle ACKs";
         String without = "command to first good I/O, without";

@@ -38,7 +38,7 @@ public record Usage(int processes, int descriptors, int threads, double resident
         return path.getFileName().toString().matches("\\d+");
     }
 
-    /** Empty if the process has exited or is in another PID namespace. */
+    /** The process's name; empty if it has exited or is in another PID namespace. */
     private static Optional<String> name(Path process, Path namespace) {
         try {
             return Files.readSymbolicLink(process.resolve("ns/pid")).equals(namespace)
