@@ -62,7 +62,7 @@ record FileCreation(ProbeProcess process, Path point, List<Path> shares) {
         return shares.isEmpty() ? Optional.empty() : volumeSpace().flatMap(FileCreation::full);
     }
 
-    /** Empty if the volume has just failed, which the next write reports. */
+    /** The volume's free space; empty if the volume has just failed, which the next write reports. */
     private Optional<Space> volumeSpace() throws HostException {
         return Optional.of(process.ask(Request.SPACE, point))
                 .filter(Reply::ok)

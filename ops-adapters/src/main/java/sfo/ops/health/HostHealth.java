@@ -25,7 +25,7 @@ import sfo.protocol.model.Volume;
 /** The health probes of all groups on a Linux host. */
 public final class HostHealth implements HealthProbes {
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(2_900);
-    /** A check waits this long for a probe that it has started. */
+    /** How long a health check waits for a probe that it has started. */
     private static final Duration PROMPT = Duration.ofMillis(700);
     /** How long a storage daemon or disk may hang after a step has failed. */
     private static final Duration HANG_LIMIT = Duration.ofSeconds(20);

@@ -34,7 +34,7 @@ record ProbeFile(Exec exec, ProbeProcess process, Path point) {
         if (!isAboutPath(cause) || Mounts.at(point).isEmpty()) {
             return cause;
         }
-        // The second write shows whether these have worked.
+        // Ignore the exit codes, because the second write shows whether the path was repaired.
         exec.run(call, "mkdir", "--mode=700", point.resolve(".sfo").toString());
         exec.run(call, "rm", "-fd", path().toString());
         return process.ask(Request.WRITE, path()).error();

@@ -22,7 +22,7 @@ import sfo.ops.exec.Streaming;
  * more than the probe itself. The process starts with the first request, and ends when the requests have stopped.
  */
 final class ProbeProcess {
-    /** Longer than the interval between two requests for an idle volume. */
+    /** How long an unused process is kept. This exceeds the interval between two requests for an idle volume. */
     static final Duration LINGER = Duration.ofSeconds(15);
 
     private static final Path ROOT = Path.of("/");
@@ -49,7 +49,7 @@ final class ProbeProcess {
     }
 
     private record Child(Streaming process, BufferedReader replies) {
-        /** Empty if the process has ended. */
+        /** Sends a request and returns the reply; empty if the process has ended. */
         Optional<Reply> ask(Request request, Path path) {
             try {
                 process.input().write((request.letter + path.toString() + '\0').getBytes(StandardCharsets.UTF_8));
@@ -75,7 +75,10 @@ final class ProbeProcess {
         this.linger = linger;
     }
 
-    /** Has no time limit, because a held write may wait indefinitely. */
+    /**
+     * Sends a request, starting the process if necessary. There is no time limit, because a held write may wait
+     * indefinitely.
+     */
     Reply ask(Request request, Path path) throws HostException {
         lock.lock();
         try {

@@ -80,7 +80,7 @@ final class ServerProbes {
         }));
     }
 
-    /** A request that was sent while the storage kept its server waiting may time out, and proves nothing. */
+    /** Ignores probe timeouts for a while, because a server that is waiting for its storage is not at fault. */
     void onStorageWait() {
         excusedUntil = System.nanoTime() + TIMEOUT.toNanos();
     }

@@ -63,7 +63,7 @@ final class VolumeWatch {
         probe = new WriteProbe(exec, point, shares);
     }
 
-    /** A volume that works in part may have several faults. */
+    /** The volume's current faults. A partly working volume may have several. */
     List<Fault> faults(Call call) throws HostException {
         Optional<Fault> fault = fault(call);
         if (fault.filter(Fault::isOutage).isPresent()) {
@@ -104,7 +104,9 @@ final class VolumeWatch {
         return recordedErrors(write);
     }
 
-    /** XFS and btrfs stop at an error in their metadata. Only ext4 may record it and run on. */
+    /**
+     * Reports the errors that ext4 has recorded. Only ext4 keeps running after a metadata error; XFS and btrfs stop.
+     */
     private Optional<Fault> recordedErrors(WriteProbe write) throws HostException {
         Optional<Path> counter = write.deviceName().map(device -> Path.of("/sys/fs/ext4", device, "errors_count"));
         try {

@@ -22,7 +22,7 @@ final class WriteProbe {
     /** The hang timeout for a volume without I/O counters, whose progress cannot be observed. */
     private static final Duration HANG_UNCOUNTED = Duration.ofSeconds(30);
 
-    /** Effectively unlimited, because a held write may wait indefinitely. */
+    /** The time limit of a probe. It is effectively unlimited, because a held write may wait indefinitely. */
     private static final Duration LIMIT = Duration.ofDays(365);
 
     /** Only one run in this many creates a file and inspects every share. */
@@ -93,7 +93,9 @@ final class WriteProbe {
         return now - progressAt > limit && probe.runningSince().stream().anyMatch(since -> now - since > limit);
     }
 
-    /** False if the write has not left the file system, as when that is frozen. */
+    /**
+     * Whether the device has requests in flight. False if the write is still in the file system, as during a freeze.
+     */
     boolean waitsForDevice() {
         return stat().map(stat -> stat.inFlight() > 0).orElse(true);
     }

@@ -12,7 +12,7 @@ class IdleDiskTest {
     private long now;
     private long counter;
 
-    /** Returns the number of probes. Each leaves some I/O behind it. */
+    /** Advances the time, and returns the number of probes. Each probe causes some I/O afterwards. */
     private int pass(Duration time, long sectorsPerStep) {
         int probes = 0;
         for (long end = now + time.toNanos(); now < end; now += STEP) {
