@@ -40,10 +40,13 @@ final class HostLink {
     private static final Pattern NAME = Pattern.compile("sfo\\d-\\p{XDigit}{8}");
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
-    /** Delays IPv6 until multicast is off. A forwarding host would otherwise announce itself as a router on the new device. */
+    /**
+     * An MTU too small for IPv6, which keeps IPv6 disabled until multicast is off. A forwarding host would otherwise
+     * announce itself as a router on the new device.
+     */
     private static final int MTU_WITHOUT_IPV6 = 1279;
 
-    /** The link also receives the network's broadcasts. The host must not act on them a second time. */
+    /** Kernel settings that keep the host from handling a broadcast twice, because the link receives broadcasts too. */
     private static final Map<String, String> SETTINGS = Map.of(
             "ipv4/rp_filter", "1",
             "ipv6/addr_gen_mode", "1",

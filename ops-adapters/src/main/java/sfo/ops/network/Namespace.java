@@ -34,7 +34,10 @@ public record Namespace(Optional<String> name) {
     private static final Path CURRENT = Path.of("/proc/thread-self/ns/net");
     private static final Path OWN_ID = ProcFs.target(OWN.path());
 
-    /** Every group needs one several times a second, and a new thread would cost more than its work. */
+    /**
+     * The threads that run work in a namespace. They are pooled because each group needs one several times a second,
+     * and starting a thread costs more than the work.
+     */
     private static final ExecutorService THREADS = DaemonThreads.pool("netns");
 
     public static Namespace named(String name) {
@@ -145,8 +148,8 @@ public record Namespace(Optional<String> name) {
     }
 
     /**
-     * Does nothing if the thread is there already, so that the agent's own namespace needs no privilege. An idle thread must
-     * not stay in a group's namespace, which it would keep alive.
+     * Moves the current thread into this namespace. Does nothing if the thread is there already, so that the agent's
+     * own namespace needs no privilege. An idle thread must not stay in a group's namespace, which it would keep alive.
      */
     private void enter() throws HostException {
         if (name.isEmpty() && ProcFs.target(CURRENT).equals(OWN_ID)) {

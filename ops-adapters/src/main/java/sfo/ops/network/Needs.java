@@ -55,7 +55,9 @@ final class Needs {
         return lacks;
     }
 
-    /** Creating a macvlan on loopback always fails, but the error shows whether the kernel supports macvlan. */
+    /**
+     * Checks that the kernel supports macvlan. Creating one on loopback always fails, but the error gives the answer.
+     */
     private void macvlan(List<Lack> lacks) {
         try {
             Exec.Output output = exec.run(

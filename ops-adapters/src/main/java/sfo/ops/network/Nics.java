@@ -12,7 +12,10 @@ import sfo.protocol.model.Cidr;
 
 /** Lists the host's NICs, and decides whether each can be a spare NIC. */
 final class Nics {
-    /** Kinds whose parent link is only a peer, and so does not count as being in use. */
+    /**
+     * The kinds of device that come in pairs. Their reported parent is only the other end, and does not count as in
+     * use.
+     */
     private static final Set<String> PAIRS = Set.of("veth");
 
     private final Ip ip;

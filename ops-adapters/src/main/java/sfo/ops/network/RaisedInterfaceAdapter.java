@@ -179,7 +179,10 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         }
     }
 
-    /** The router may be down while clients on the group's own network can still be served. */
+    /**
+     * Verifies the link when a gateway is silent, because clients on the group's own network can be served without a
+     * router.
+     */
     private void proveWithoutGateway(
             RaisedInterface resource,
             Namespace group,
@@ -238,7 +241,10 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         return false;
     }
 
-    /** If neighbours answer the NIC but not the failover interface on it, the switch drops frames of the second MAC address. */
+    /**
+     * Throws if neighbours answer the NIC but not its failover interface, which means that the switch drops the frames
+     * of a second MAC address.
+     */
     private void refuseFilteredMac(
             String device, Namespace group, Ip.Link link, Map<InetAddress, InetAddress> known, Call call)
             throws HostException {

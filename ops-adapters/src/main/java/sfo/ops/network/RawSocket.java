@@ -22,7 +22,10 @@ public final class RawSocket implements AutoCloseable {
     static final int ETH_P_ARP = 0x0806;
     static final int ETH_P_IPV6 = 0x86dd;
 
-    /** Closing a packet socket blocks in the kernel for tens of milliseconds, which must not delay a step. */
+    /**
+     * Closes sockets in the background. Closing a packet socket blocks in the kernel for tens of milliseconds, which
+     * must not delay a step.
+     */
     private static final ExecutorService CLOSER = Executors.newSingleThreadExecutor(work -> {
         Thread thread = new Thread(work, "socket-closer");
         thread.setDaemon(true);
@@ -44,7 +47,10 @@ public final class RawSocket implements AutoCloseable {
 
     private static final int MESSAGE_BYTES = 65536;
 
-    /** Longer packets are truncated. Only their headers matter, and every receive copies the whole buffer. */
+    /**
+     * The size of the receive buffer. Longer packets are truncated. Only their headers matter, and every receive copies
+     * the whole buffer.
+     */
     private static final int PACKET_BYTES = 2048;
 
     private final int fd;

@@ -57,7 +57,10 @@ class HostLinkTest extends Sandbox {
         lan.adapter("a", openStep).keep(openStep, call());
     }
 
-    /** A new port each time: a process that another test is starting can briefly keep a closed socket open. */
+    /**
+     * Listens on a new port each time, because a process that another test is starting can briefly keep a closed socket
+     * open.
+     */
     private static ServerSocketChannel listen(String group) throws HostException {
         return Namespace.of(group).call(() -> ServerSocketChannel.open().bind(new InetSocketAddress(0)), call());
     }

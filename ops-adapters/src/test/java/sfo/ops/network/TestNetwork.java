@@ -51,7 +51,10 @@ public final class TestNetwork {
     static final Cidr GATEWAY = Cidr.parse("10.77.0.1/24");
     static final Cidr GATEWAY6 = Cidr.parse("fd77::1/64");
 
-    /** The adapters match the interfaces of all groups on this machine to NICs by index, so no two NICs share one. */
+    /**
+     * The next interface index. Each NIC gets its own, because the adapters match the interfaces of all groups on this
+     * machine to NICs by index.
+     */
     private static final AtomicInteger INDEX = new AtomicInteger();
 
     public final Namespace a;

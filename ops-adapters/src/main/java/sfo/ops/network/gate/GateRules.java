@@ -11,7 +11,7 @@ import sfo.protocol.model.Cidr;
 
 /** The nftables script of the address gate. It replaces its own two tables in one transaction and touches no other. */
 final class GateRules {
-    /** Differs from the tables of {@code sfo-gate@.service}, whose instances flush their own chains. */
+    /** The table's name. It differs from those of {@code sfo-gate@.service}, whose instances flush their own chains. */
     static final String TABLE = "sfo_addresses";
 
     static final List<String> FAMILIES = List.of("arp", "inet");
@@ -20,7 +20,7 @@ final class GateRules {
 
     private GateRules() {}
 
-    /** Without addresses, the script only removes the tables. */
+    /** Renders the script. Without addresses, the script only removes the tables. */
     static String script(Set<InetAddress> addresses) {
         List<InetAddress> sorted = addresses.stream()
                 .sorted(Comparator.comparing(InetAddress::getHostAddress))

@@ -60,7 +60,10 @@ final class RulesetWatch implements AutoCloseable {
         }
     }
 
-    /** Every event about a table, chain or rule carries the table's name. */
+    /**
+     * Whether the event may concern the watched table. Every event about a table, chain or rule carries the table's
+     * name.
+     */
     private boolean namesTable(byte[] message) {
         return new String(message, StandardCharsets.ISO_8859_1).contains(table);
     }

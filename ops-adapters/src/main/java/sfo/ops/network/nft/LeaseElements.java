@@ -49,7 +49,8 @@ public final class LeaseElements {
     }
 
     /**
-     * Call in the group's network namespace. Returns false, with nothing changed, if a table is missing.
+     * Renews the lease. Call in the group's network namespace. Returns false, with nothing changed, if a table is
+     * missing.
      *
      * @param slots the index of each interface, by its name
      * @param until by the monotonic clock
