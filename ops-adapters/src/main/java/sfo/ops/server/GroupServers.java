@@ -346,7 +346,10 @@ public final class GroupServers {
         }
     }
 
-    /** Remembers the marks, because each scan would otherwise read the mounts of every other group's servers. */
+    /**
+     * Whether the thread's mount namespace has the server's marker. Markers are cached, because each scan would
+     * otherwise read the mounts of every other group's servers.
+     */
     private static boolean hasMark(Server server, Path task, Path view) throws IOException {
         Optional<Resident> resident = ProcessHandle.of(
                         Long.parseLong(task.getFileName().toString()))
@@ -487,7 +490,7 @@ public final class GroupServers {
         }
     }
 
-    /** Helpers such as rpcbind outlive the main process, so only that one counts. */
+    /** Whether the server's main process has exited. Helpers such as rpcbind may outlive it, and do not count. */
     private static boolean hasExited(Server server) throws HostException {
         String pid = RunFiles.read(server.file(BEGUN));
         return pid.matches("\\d+\n") && !isOf(server, Path.of("/proc", pid.strip()), new HashMap<>());

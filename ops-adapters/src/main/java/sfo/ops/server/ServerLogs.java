@@ -19,7 +19,10 @@ public final class ServerLogs {
     private static final int LINES = 3;
     private static final int LINE_LENGTH = 400;
 
-    /** Servers log a backtrace or their shutdown after the cause, so the most severe lines are preferred to the last. */
+    /**
+     * Patterns for log lines, most severe first. The last lines are less useful, because servers log a backtrace or
+     * their shutdown after the cause.
+     */
     private static final List<Pattern> SEVERITIES = List.of(
             Pattern.compile(":FATAL :|\\bPANIC\\b"),
             Pattern.compile("(?i):(CRIT|MAJ) :|error|fail|cannot|can't|unable|denied|not permitted|not found"),

@@ -143,7 +143,7 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
         }
         exec.need(call, "systemctl", "daemon-reload");
         if ("failed".equals(show(unit, call).get("ActiveState"))) {
-            exec.need(call, "systemctl", "reset-failed", "--", unit); // lifts the limit on starts
+            exec.need(call, "systemctl", "reset-failed", "--", unit); // Resets systemd's start rate limit.
         }
         Exec.Output start = exec.run(call, "systemctl", "start", "--", unit);
         Map<String, String> state = show(unit, call);

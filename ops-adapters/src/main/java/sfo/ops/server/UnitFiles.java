@@ -39,7 +39,10 @@ public final class UnitFiles {
                         .toList();
     }
 
-    /** A dangling link on the way may lead to a volume that is not mounted here. */
+    /**
+     * Whether the file is certainly missing. False below a dangling link, which may lead to a volume that is not
+     * mounted here.
+     */
     private static boolean isMissing(Path file) {
         Path parent = file.getParent();
         return parent != null
