@@ -57,8 +57,8 @@ public final class UnwritableShares {
     }
 
     /**
-     * Only an empty directory counts, because users may own subdirectories. An ACL that grants write access appears in
-     * the group permission bits.
+     * Whether the directory is empty and only root can write to it. Only an empty directory counts, because users may
+     * own subdirectories. An ACL that grants write access appears in the group permission bits.
      */
     private static boolean isEmptyAndRootsAlone(Path directory) throws HostException {
         try {

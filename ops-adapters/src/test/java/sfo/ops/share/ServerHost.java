@@ -91,7 +91,10 @@ public final class ServerHost {
         });
     }
 
-    /** Tests simulate a failover by starting the server of another appliance in the same namespace. */
+    /**
+     * An appliance's servers. Tests simulate a failover by starting the server of another appliance in the same
+     * namespace.
+     */
     public GroupServers servers(String appliance) {
         return new GroupServers(EXEC, sandbox.dir.resolve(appliance));
     }
@@ -117,7 +120,8 @@ public final class ServerHost {
     }
 
     /**
-     * The server's state is not on the volume, where flushing it would hide a missing flush of a client's change.
+     * Serves the shares with Samba. The server's state is not on the volume, where flushing it would hide a missing
+     * flush of a client's change.
      *
      * @param mixed the names of the shares that an NFS export overlaps
      */
@@ -261,7 +265,7 @@ public final class ServerHost {
         }
     }
 
-    /** Guests are the user nobody. */
+    /** Makes the path writable by everyone, because guests act as the user nobody. */
     public static void forEveryone(Path path) throws IOException {
         Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxrwxrwx"));
     }
