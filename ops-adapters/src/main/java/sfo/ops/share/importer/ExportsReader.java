@@ -51,7 +51,7 @@ final class ExportsReader {
 
     private ExportsReader() {}
 
-    /** One path may have several lines, in several files. */
+    /** Reads the exports. One path may have several lines, in several files. */
     static List<Import.Item> items(Map<Path, String> files) {
         Map<String, List<Client>> exports = new LinkedHashMap<>();
         files.forEach((file, text) -> {
@@ -94,7 +94,10 @@ final class ExportsReader {
         }
     }
 
-    /** With an export that has fsid=0, NFSv4 paths are relative to it, and exports outside it have none. */
+    /**
+     * The mount path options of an export. If an export has fsid=0, NFSv4 paths are relative to it, and exports outside
+     * it have no NFSv4 path.
+     */
     private static Map<String, String> mountPaths(String path, Optional<String> root, List<String> warnings) {
         String base = root.orElse("/");
         if (base.equals("/")) {
@@ -110,7 +113,10 @@ final class ExportsReader {
         return Map.of(NfsExport.MOUNT_PATH, path, NfsExport.MOUNT_PATH_V4, v4);
     }
 
-    /** If their rights differ, the clients are in the order in which the kernel matches them: by kind, then as written. */
+    /**
+     * The clients' grants. If their rights differ, they are sorted as the kernel matches them: by kind of client, then
+     * as written.
+     */
     private static List<NfsGrant> grants(List<Client> clients, List<String> warnings) {
         List<NfsGrant> grants = new ArrayList<>();
         List<Invalid> unsupported = new ArrayList<>();

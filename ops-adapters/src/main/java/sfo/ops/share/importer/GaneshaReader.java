@@ -354,7 +354,7 @@ final class GaneshaReader {
         return value.matches("(?i)true|yes|on");
     }
 
-    /** Ganesha also reads octal and hexadecimal numbers. */
+    /** Parses a user or group ID, which Ganesha also accepts in octal and hexadecimal. */
     private static String id(String key, String value) {
         boolean decodable = value.matches("-?(0[0-7]{1,12}|0[xX]\\p{XDigit}{1,8})");
         return NfsClient.id(key + " = " + value, decodable ? Long.decode(value).toString() : value);

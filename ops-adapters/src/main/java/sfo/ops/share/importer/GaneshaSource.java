@@ -111,7 +111,10 @@ final class GaneshaSource {
         }
     }
 
-    /** A missing semicolon would otherwise hide the next setting in the previous value. */
+    /**
+     * Throws unless exactly one name precedes the token. A missing semicolon would otherwise hide the next setting in
+     * the previous value.
+     */
     private static void requireName(Path file, List<String> words, String token) {
         if (words.size() != 1) {
             throw new Invalid(
@@ -135,7 +138,9 @@ final class GaneshaSource {
         }
     }
 
-    /** The last part of the target may be a pattern in which * stands for any text. */
+    /**
+     * Includes the files of a directory. The target's last component may be a pattern in which * stands for any text.
+     */
     private boolean includeDirectory(Path from, Path target) {
         String last = String.valueOf(target.getFileName());
         boolean pattern = last.contains("*") && last.matches("[\\w.*-]+");

@@ -22,11 +22,14 @@ import sfo.protocol.model.Invalid;
 final class SmbConfReader {
     private static final String IGNORED = "Ignoring ";
 
-    /** Samba removes quotes around these values. */
+    /** The settings from whose values Samba removes surrounding quotes. */
     private static final Set<String> UNQUOTED =
             Set.of("path", "comment", "veto files", "dont descend", "hide files", "veto oplock files", "volume");
 
-    /** testparm prints a module's parameters as they were typed, but Samba ignores case and spaces in their names. */
+    /**
+     * The supported module parameters, by canonical name. testparm prints a module's parameters as they were typed, but
+     * Samba ignores case and spaces in their names.
+     */
     private static final Map<String, String> MODULE_KEYS = SmbOptions.KEYS.stream()
             .filter(key -> key.contains(":"))
             .collect(Collectors.toUnmodifiableMap(SmbSource::canonical, key -> key));
@@ -74,7 +77,10 @@ final class SmbConfReader {
         return sources.stream().map(source -> source.file().toString()).collect(Collectors.joining(", "));
     }
 
-    /** Without -v, testparm omits some global settings. -l skips its checks of this host's directories. */
+    /**
+     * Runs testparm on the combined files. Without -v, testparm omits some global settings. -l skips its checks of this
+     * host's directories.
+     */
     private static Exec.Output testparm(List<SmbSource> server, Exec exec, Call call) throws HostException {
         try {
             Path expanded = Files.createTempFile("sfo-import", ".conf");

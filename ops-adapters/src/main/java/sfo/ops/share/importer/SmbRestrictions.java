@@ -89,7 +89,9 @@ final class SmbRestrictions {
         }
     }
 
-    /** A list that denies access would stop matching if the user names change after the import. */
+    /**
+     * Refuses a list that denies access if the import would change user names, because the list would stop matching.
+     */
     private static void checkAccounts(SmbSettings settings) {
         List<String> renaming = new ArrayList<>(List.of(
                 "username map",
@@ -146,7 +148,10 @@ final class SmbRestrictions {
         return "\"" + key + " = " + settings.get(key) + "\" is not imported: " + consequence + ".";
     }
 
-    /** Signing and the minimum protocol cannot be set per share. Encryption implies both integrity and SMB 3. */
+    /**
+     * Whether the share must require encryption. Encryption also replaces required signing and a minimum protocol,
+     * which cannot be set per share, because it implies both integrity and SMB 3.
+     */
     private static boolean needsEncryption(SmbSettings settings, List<String> warnings) {
         // A share cannot relax the server's requirement.
         boolean required = settings.serverWide(ENCRYPT).equals(REQUIRED)

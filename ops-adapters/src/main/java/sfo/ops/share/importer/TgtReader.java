@@ -105,7 +105,9 @@ record TgtReader(Path file, TargetImporter importer) {
         }
     }
 
-    /** tgt-admin takes the stores in the order of their paths, not of the file, and gives each the lowest free number. */
+    /**
+     * The target's LUNs, numbered as by tgt-admin: it sorts the stores by path, and gives each the lowest free number.
+     */
     private static List<TargetImport.FoundLun> luns(TgtBlock target) {
         Set<Integer> used = target.blocks().stream()
                 .flatMap(store -> store.values("lun").stream())

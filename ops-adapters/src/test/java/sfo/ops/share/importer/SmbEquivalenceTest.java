@@ -72,7 +72,10 @@ class SmbEquivalenceTest extends Sandbox {
         return root;
     }
 
-    /** Only the server's own directories are added to the file. The adapter later uses the same user database. */
+    /**
+     * Serves the file with plain Samba. Only the server's own directories are added to the file. The adapter later uses
+     * the same user database.
+     */
     private void servePlain(String text) throws Exception {
         SmbConf.makeState(Path.of(host.state()));
         StringBuilder own = new StringBuilder("[global]\nload printers = no\nlog file = " + dir + "/log\n");
