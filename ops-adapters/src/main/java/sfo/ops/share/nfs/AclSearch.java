@@ -22,7 +22,7 @@ import sfo.ops.api.HostException;
 
 /** Looks for a POSIX ACL in directory trees. The search is breadth-first and bounded, so its cost is independent of their size. */
 final class AclSearch {
-    /** An ACL attribute with only the three entries that the mode bits express. */
+    /** The size of an ACL attribute with only the three entries that the mode bits express. */
     private static final int MINIMAL_ACL_BYTES = 4 + 3 * 8;
 
     private static final class Libc {
@@ -83,7 +83,10 @@ final class AclSearch {
         }
     }
 
-    /** The size is -1 without the attribute, on a file system without ACLs, and for a file that was just removed. */
+    /**
+     * Whether the file has an ACL beyond its mode bits. lgetxattr returns -1 without the attribute, on a file system
+     * without ACLs, and for a file that was just removed.
+     */
     private static boolean hasAcl(Path path) {
         return Stream.of("system.posix_acl_access", "system.posix_acl_default")
                 .anyMatch(name -> Libc.lgetxattr(path.toString(), name, null, 0) > MINIMAL_ACL_BYTES);

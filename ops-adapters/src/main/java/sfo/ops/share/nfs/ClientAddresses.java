@@ -30,7 +30,10 @@ import sfo.protocol.plan.Resource.NfsServer;
  * server. The last answers are stored on the volume, so a failover needs no name service.
  */
 final class ClientAddresses {
-    /** Shorter than the minute between two probes of the server, so that each probe starts a lookup. */
+    /**
+     * The age at which addresses are looked up again. It is less than the minute between two probes of the server, so
+     * that each probe starts a lookup.
+     */
     static final Duration REFRESH = Duration.ofSeconds(50);
 
     private static final String FILE = "nfs-client-addresses";
@@ -141,7 +144,7 @@ final class ClientAddresses {
         return server.kernel() && ServerResolver.isNeeded(server.shares());
     }
 
-    /** Each line is a client, followed by ADDRESS=NAME for each of its hosts. */
+    /** Reads the stored addresses. Each line is a client, followed by ADDRESS=NAME for each of its hosts. */
     private static Map<String, List<Host>> read(NfsServer server) throws HostException {
         Map<String, List<Host>> hosts = new TreeMap<>();
         for (String line : RunFiles.read(Path.of(server.state(), FILE)).lines().toList()) {
@@ -158,7 +161,7 @@ final class ClientAddresses {
         return hosts;
     }
 
-    /** A full volume must not prevent the server from starting, so a failure is only reported. */
+    /** Stores the addresses. A full volume must not prevent the server from starting, so a failure is only reported. */
     private static void write(NfsServer server, Map<String, List<Host>> hosts, Call call) {
         StringBuilder text = new StringBuilder();
         hosts.forEach((client, found) -> {

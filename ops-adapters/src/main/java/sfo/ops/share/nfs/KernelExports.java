@@ -58,8 +58,9 @@ public record KernelExports(List<Export> all) {
     }
 
     /**
-     * The kernel has one tree of exports for both NFS versions, and NFSv4 paths start at the export with fsid=0. A share
-     * is exported a second time if its NFSv4 path leads to another place in that tree than its NFSv3 path.
+     * Builds the server's exports. The kernel has one tree of exports for both NFS versions, and NFSv4 paths start at
+     * the export with fsid=0. A share is exported a second time if its NFSv4 path leads to another place in that tree
+     * than its NFSv3 path.
      */
     static KernelExports of(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
         List<NfsExport> exports = NfsConf.checked(server, true);

@@ -272,7 +272,10 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         servers.await(server, () -> "finish starting", () -> Files.exists(server.file(READY)), call);
     }
 
-    /** Stops all replies, so that the list of holders can be made exact. Otherwise the next server waits for more clients. */
+    /**
+     * Stops all replies, so that the server can record exactly which clients hold state. Otherwise the next server
+     * waits for more clients than necessary.
+     */
     private void finishRecords(NfsServer resource, Server server, Call call) throws HostException {
         if (!Files.exists(server.file(RECOVERY)) || Files.exists(server.file("stopping")) || !serves(resource, call)) {
             return;

@@ -77,9 +77,10 @@ public final class NfsConf {
     }
 
     /**
-     * Scope and owner are the group's name, not the host's: clients that reclaim on another appliance find the server
-     * that they left. {@code Filesystem_Id} keeps the fsid attribute stable. It does not affect file handles, which
-     * contain the ID of the underlying file system and so stay valid only on a block-level replica.
+     * Renders the configuration. Scope and owner are the group's name, not the host's: clients that reclaim on another
+     * appliance find the server that they left. {@code Filesystem_Id} keeps the fsid attribute stable. It does not
+     * affect file handles, which contain the ID of the underlying file system and so stay valid only on a block-level
+     * replica.
      */
     static String render(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
         return rendered(server, addresses).config();
@@ -181,7 +182,7 @@ public final class NfsConf {
         }
     }
 
-    /** Outer exports come first, because a reload attaches each export as it reads it. */
+    /** The EXPORT blocks. Outer exports come first, because a reload attaches each export as it reads it. */
     private static List<Block> blocks(NfsServer server) throws HostException {
         List<Block> blocks = new ArrayList<>();
         for (NfsExport export : checked(server, false)) {

@@ -11,13 +11,16 @@ import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
 
-/** A client repeats a request whose reply was lost, and a repeated removal or rename fails on the next server. */
+/**
+ * Drains an NFS server before a move. A client repeats a request whose reply was lost, and a repeated removal or rename
+ * would fail on the next server.
+ */
 public final class NfsDrain {
     private static final Duration LIMIT = Duration.ofSeconds(1);
 
     private NfsDrain() {}
 
-    /** Makes the server answer the requests of that kind that it has begun, and begin no others for some seconds. */
+    /** Makes the server finish the non-repeatable requests in progress, and start no new ones for a few seconds. */
     public static void beforeMove(Exec exec, GroupServers servers, String group, Call call) throws HostException {
         Server server = servers.server(group, "nfs");
         if (Preload.GANESHA_RECOVERY.isLoadedIn(servers, server)) {

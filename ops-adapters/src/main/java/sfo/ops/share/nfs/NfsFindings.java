@@ -62,7 +62,10 @@ public final class NfsFindings {
         return found;
     }
 
-    /** The group's setting is on by default, so unlike the export option it does not block a failover. */
+    /**
+     * Warns if this appliance cannot serve NFSv3 locks. Unlike the export option, the group's setting does not block a
+     * failover, because it is on by default.
+     */
     public static List<Reason> ofDefaultLocks(String appliance, GroupDefinition group) {
         boolean wanted = group.serverSettings().nfs3Locks()
                 && group.shares().stream().anyMatch(share -> share.protocol() == Share.Protocol.NFS);

@@ -17,7 +17,7 @@ final class NfsGlobals {
     private static final String LEASE = "# NFSv4 lease: ";
     private static final Pattern RENDERED_LEASE = Pattern.compile("^" + LEASE + "(\\d+)$", Pattern.MULTILINE);
 
-    /** The NFSv4 block is in this file, because each start decides on its grace period. */
+    /** The file with the NFSv4 block. It is separate because the grace period is chosen at each start. */
     static final String V4_FILE = "nfsv4.conf";
 
     private static final String LOCKS = "    Enable_NLM = true;\n";

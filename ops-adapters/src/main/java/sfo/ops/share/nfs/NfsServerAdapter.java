@@ -109,7 +109,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         return NfsGlobals.enablesLocks(config) && StatusMonitor.isLost(server, servers.programs(server));
     }
 
-    /** Clients stay connected until a restart. Their last requests may need the helpers, so the server exits first. */
+    /** Stops Ganesha before its helpers, which the last requests of clients that are still connected may need. */
     private void finishRequests(Server server, Call call) throws HostException {
         if (Files.exists(server.file(LOADED)) && Preload.GANESHA_RECOVERY.isLoadedIn(servers, server)) {
             Optional<ProcessHandle> ganesha = Optional.ofNullable(

@@ -35,7 +35,7 @@ final class PortMapper {
         }
     }
 
-    /** Some distributions keep the file below /usr. */
+    /** Whether the services file exists. Some distributions keep it below /usr. */
     private static boolean hasServices() {
         return Files.isRegularFile(SERVICES) || Files.isRegularFile(Path.of("/usr" + SERVICES));
     }

@@ -28,7 +28,7 @@ final class ServerResolver {
         return NfsConf.rules(shares).anyMatch(rule -> rule.kind() == NfsClient.Kind.WILDCARD);
     }
 
-    /** Does nothing unless the server runs and one of the shares has a wildcard. */
+    /** Installs the server's resolv.conf. Does nothing unless the server runs and one of the shares has a wildcard. */
     static void install(Exec exec, GroupServers servers, Server server, List<Share> shares, Call call)
             throws HostException {
         if (!isNeeded(shares)) {

@@ -62,7 +62,7 @@ final class StatusMonitor {
         }
     }
 
-    /** Present if {@link #prepare} returned no directory, or the monitor did not start. */
+    /** A warning if {@link #prepare} returned no directory, or the monitor did not start. */
     static Optional<Reason> failure(Server server) throws HostException {
         return Optional.of(RunFiles.read(server.file(FAILURE)))
                 .filter(cause -> !cause.isEmpty())
@@ -109,7 +109,7 @@ final class StatusMonitor {
         }
     }
 
-    /** The state number is a native integer, and odd while the server is up. */
+    /** The next state number. It is an integer in native byte order, and is odd while the server is up. */
     private static byte[] next(byte[] stored) {
         int last = stored.length == Integer.BYTES
                 ? ByteBuffer.wrap(stored).order(ByteOrder.nativeOrder()).getInt()
@@ -120,7 +120,10 @@ final class StatusMonitor {
                 .array();
     }
 
-    /** Must precede a stop of NFS-Ganesha, which would tell the monitor to forget its clients while shutting down. */
+    /**
+     * Kills the monitor. Call this before stopping NFS-Ganesha, whose shutdown would tell the monitor to forget its
+     * clients.
+     */
     static void kill(GroupServers servers, Server server) throws HostException {
         Optional.ofNullable(servers.programs(server).get(PROGRAM))
                 .flatMap(ProcessHandle::of)

@@ -62,7 +62,10 @@ public final class SystemNameService implements NameService {
         return answers;
     }
 
-    /** A lookup cannot be interrupted. One that is still running at the deadline is left to its daemon thread. */
+    /**
+     * Runs the lookups in parallel. They cannot be interrupted, so any that outlasts the deadline is left to its daemon
+     * thread.
+     */
     private static <T> Map<String, T> parallel(List<String> keys, Function<String, Optional<T>> lookup, Call call) {
         Map<String, T> answers = new ConcurrentHashMap<>();
         ExecutorService pool = Executors.newFixedThreadPool(THREADS, task -> {
@@ -82,7 +85,7 @@ public final class SystemNameService implements NameService {
         return Map.copyOf(answers);
     }
 
-    /** Debian's nsswitch.conf does not list /etc/netgroup, so that file is the fallback. */
+    /** The members of a netgroup. Debian's nsswitch.conf does not list /etc/netgroup, so that file is the fallback. */
     private Optional<List<String>> members(String netgroup, Call call) {
         try {
             Exec.Output output = exec.run(call, "getent", "netgroup", netgroup);

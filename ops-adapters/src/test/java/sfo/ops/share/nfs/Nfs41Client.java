@@ -142,7 +142,7 @@ final class Nfs41Client implements AutoCloseable {
         return status;
     }
 
-    /** The reply is positioned after the result of SEQUENCE. */
+    /** Sends the operations after a SEQUENCE, and returns the reply positioned at their results. */
     private ByteBuffer call(int operations, Consumer<Rpc.Xdr> arguments) throws IOException {
         ByteBuffer reply = compound(operations + 1, out -> {
             put(put(out.number(SEQUENCE), session), ++sequence, 0, 0, 0);

@@ -31,7 +31,7 @@ import sfo.protocol.plan.Resource.NfsServer;
 final class NfsComparison {
     static final List<String> CLIENTS = List.of("10.98.7.1", "10.98.7.2", "10.98.7.130");
 
-    /** Only "port" connects from an unprivileged port. */
+    /** The URL options of each test user. Only the user "port" connects from an unprivileged port. */
     private static final Map<String, String> USERS =
             new TreeMap<>(Map.of("root", "&uid=0&gid=0", "user", "&uid=1000&gid=1000", "port", "&uid=1000&gid=1000"));
 
@@ -101,8 +101,8 @@ final class NfsComparison {
     }
 
     /**
-     * By "CLIENT USER vVERSION PATH": "denied", or the directory that was mounted, followed by "ro" or by the owner of a
-     * file that the user created.
+     * The server's answers, keyed by "CLIENT USER vVERSION PATH". Each is "denied", or the mounted directory followed
+     * by "ro" or by the owner of a file that the user created.
      */
     Map<String, String> answers(String... paths) throws Exception {
         host.open();
