@@ -39,7 +39,7 @@ final class ConfChange {
         return !Objects.equals(before.get("global"), after.get("global"));
     }
 
-    /** False if shares were only added. */
+    /** Whether an existing section was changed or removed. */
     boolean altersShares() {
         return !after.entrySet().containsAll(before.entrySet());
     }

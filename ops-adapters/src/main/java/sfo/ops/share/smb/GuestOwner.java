@@ -10,7 +10,10 @@ import sfo.ops.server.GroupServers.Server;
  * the files of nobody. An anonymous session lacks that SID, but every kind of guest has the SID of the Unix user.
  */
 final class GuestOwner {
-    /** Samba would replace the mapping when its own entry expires, after a week. This is 500 weeks. */
+    /**
+     * Extends Samba's ID cache time from one week to 500, because Samba replaces the mapping when its own entry
+     * expires.
+     */
     static final String KEEP_MAPPING = "--option=idmap cache time=302400000";
 
     private static final int NOBODY = 65534;
@@ -21,7 +24,7 @@ final class GuestOwner {
         return config.contains("    guest ok = yes\n");
     }
 
-    /** Call it when the server listens. The cache ends with the server. */
+    /** Writes the mapping to the server's cache. Call this after each start, once the server listens. */
     static void map(Exec exec, Server server, Call call) throws HostException {
         String conf = server.file("smb.conf").toString();
         exec.need(call, "net", "-s", conf, "cache", "add", "IDMAP/UID2SID/" + NOBODY, "S-1-22-1-" + NOBODY, "+500w");

@@ -22,17 +22,22 @@ public final class InstalledModules {
 
     private record Query(String function, FileTime libraryVersion) {}
 
-    /** Samba may be upgraded while the agent runs. */
+    /**
+     * Caches the results of {@link #exports} per library version, because Samba may be upgraded while the agent runs.
+     */
     private static final Map<Query, Boolean> EXPORTED = new ConcurrentHashMap<>();
 
     private InstalledModules() {}
 
-    /** Samba 4.22 added directory leases. An earlier version would log the unknown parameter for every client. */
+    /**
+     * Whether Samba has directory leases (4.22 and later). An earlier version would log the unknown parameter for every
+     * client.
+     */
     static boolean hasDirectoryLeases() {
         return exports("lp_smb3_directory_leases").orElse(true);
     }
 
-    /** Samba 4.25 added persistent handles. */
+    /** Whether Samba has persistent handles (4.25 and later). */
     static boolean hasPersistentHandles() {
         return exports("lp_persistent_handles").orElse(false);
     }

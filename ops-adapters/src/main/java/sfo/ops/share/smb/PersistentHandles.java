@@ -91,7 +91,7 @@ public final class PersistentHandles {
         }
     }
 
-    /** Once a server has ignored the handles, nobody may reclaim them. */
+    /** Deletes the stored handles, which must not be reclaimed after a server has run without them. */
     static void discard(SmbServer resource) throws HostException {
         RunFiles.delete(Path.of(resource.state(), DIRECTORY));
     }

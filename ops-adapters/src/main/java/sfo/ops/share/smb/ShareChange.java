@@ -115,7 +115,10 @@ record ShareChange(Map<String, String> before, Map<String, String> after) {
         return "yes".equals(share.get(key));
     }
 
-    /** With both lists, Samba also admits a client that is on neither. */
+    /**
+     * Whether the host lists certainly admit the address. If both lists are set, Samba also admits a client that is on
+     * neither.
+     */
     private boolean admits(String address) {
         Function<String, Optional<Boolean>> covers = entry -> ClientAddresses.covers(entry, address);
         return Match.of(after, ALLOW, covers).certain()

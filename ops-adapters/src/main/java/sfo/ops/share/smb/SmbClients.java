@@ -25,7 +25,7 @@ import sfo.protocol.json.Json;
 /** Lists and disconnects the clients of a group's Samba server. {@code drain-clients.c} chooses the moment for each. */
 public final class SmbClients {
     private static final Logger LOG = LoggerFactory.getLogger(SmbClients.class);
-    /** A little longer than the library's own limit. */
+    /** The time limit of a drain, which is a little longer than the library's own. */
     private static final Duration DRAIN = Duration.ofMillis(2300);
 
     private static final Duration EXIT = Duration.ofSeconds(2);
@@ -88,8 +88,8 @@ public final class SmbClients {
     }
 
     /**
-     * Returns when these clients' processes have ended. Closing only a share would be no gentler: Linux 6.1 does not
-     * connect to it again, and the process would keep the share's old settings.
+     * Disconnects the clients, and waits for their processes to end. Closing only a share would be no gentler: Linux
+     * 6.1 does not connect to it again, and the process would keep the share's old settings.
      */
     void disconnect(Server server, List<Long> pids, Call call) throws HostException {
         List<ProcessHandle> processes = servers.processes(server).stream()
@@ -111,7 +111,10 @@ public final class SmbClients {
         }
     }
 
-    /** Uses the shell's kill, which needs no package. It fails for a process that has just exited, and signals the others. */
+    /**
+     * Signals the processes with the shell's kill, which needs no package. It fails for a process that has just exited,
+     * and signals the others.
+     */
     private void signal(List<Long> pids, Call call) throws HostException {
         List<String> argv = new ArrayList<>(List.of("/bin/sh", "-c", "kill -s URG \"$@\"", "kill"));
         pids.forEach(pid -> argv.add(pid.toString()));

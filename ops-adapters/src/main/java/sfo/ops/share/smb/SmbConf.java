@@ -36,7 +36,10 @@ public final class SmbConf {
     /** The share that gives each user a share with the user's name. */
     public static final String HOMES = "homes";
 
-    /** Samba has this setting only for the whole server, and applies it to the next open after a reload. */
+    /**
+     * Disables directory leases. Samba has this setting only for the whole server, and applies it to the next open
+     * after a reload.
+     */
     static final String NO_DIRECTORY_LEASES = "    smb3 directory leases = no\n";
 
     private static final Pattern RESERVED = Pattern.compile("(?i)globals?|printers|ipc\\$");
@@ -44,8 +47,9 @@ public final class SmbConf {
     private SmbConf() {}
 
     /**
-     * Except with client durability, every write is flushed: by {@link Preload#SYNC_CHANGES}, or else by
-     * {@code sync always}. A share that NFS clients reach too grants no leases, because Samba would not break them.
+     * Renders the configuration. Except with client durability, every write is flushed: by
+     * {@link Preload#SYNC_CHANGES}, or else by {@code sync always}. A share that NFS clients reach too grants no
+     * leases, because Samba would not break them.
      *
      * @param folder the server's runtime directory
      */

@@ -38,12 +38,15 @@ public final class SmbOptions {
 
     public static final String REPOSITORY = "recycle:repository";
 
-    /** Samba reads these from [global] only. */
+    /** The options that Samba reads from [global] only. */
     static final Set<String> SERVER_WIDE = Set.of("fruit:aapl", "fruit:copyfile", "fruit:model", "fruit:nfs_aces");
 
     private static final String BOOLEAN = "yes|no|true|false|on|off|1|0";
 
-    /** A guest chooses the user and domain name freely, so they must not select an account. */
+    /**
+     * The variables that a guest share may use to select an account. The user and domain names are left out, because a
+     * guest chooses them freely.
+     */
     private static final String GUEST_VARIABLES = "Sugw";
 
     /** @param variables the letters of the variables that the value may contain */
@@ -196,7 +199,10 @@ public final class SmbOptions {
         return Optional.empty();
     }
 
-    /** A guest can log in as "..", so it gets one variable, after a fixed directory. */
+    /**
+     * Whether the directory cannot lead outside the share. A guest can log in as "..", so a guest share may use only
+     * one variable, below a fixed directory.
+     */
     private static boolean staysInShare(String directory, boolean guest) {
         int variables = SmbVariables.in(directory).length();
         return !directory.matches("[\"/].*")

@@ -33,7 +33,7 @@ public final class SmbPasswords {
         this.servers = servers;
     }
 
-    /** The password is passed on standard input, so that it does not appear in the process list. */
+    /** Sets a user's password. It is passed on standard input, so that it does not appear in the process list. */
     public void set(String group, Path state, String user, String password, Call call) throws HostException {
         run(group, state, password + "\n" + password + "\n", call, "smbpasswd", "-c", "-s", "-a", user);
         exec.need(call, "sync", "--file-system", state.toString());
@@ -58,7 +58,10 @@ public final class SmbPasswords {
         return names(query(database, group, state, call, "--list"));
     }
 
-    /** pdbedit cannot copy from one tdb file to another, and reports success even if it copies nothing. */
+    /**
+     * Copies a user from another database through a text file, because pdbedit cannot copy between tdb files. Verifies
+     * the result, because pdbedit reports success even if it copies nothing.
+     */
     public synchronized void copy(Path database, boolean keepRid, String group, Path state, String user, Call call)
             throws HostException {
         Optional<String> sid = keepRid ? Optional.of(unusedSid(database, group, state, user, call)) : Optional.empty();
@@ -90,7 +93,10 @@ public final class SmbPasswords {
                 .map(line -> line.substring(line.indexOf(':') + 1).strip());
     }
 
-    /** The format of smbpasswd(5) has no RID, so Samba derives one from the Unix ID. */
+    /**
+     * Exports the user to an smbpasswd(5) file, and returns its backend name. That format has no RID, so Samba derives
+     * one from the Unix ID.
+     */
     private String withoutRid(Path database, String group, Path state, String user, Call call) throws HostException {
         String entry = query(database, group, state, call, "--list", "--smbpasswd-style", "--user=" + user);
         Path file = scratch(group).resolve("smbpasswd");
@@ -119,7 +125,7 @@ public final class SmbPasswords {
         return run(group, state, "", call, "pdbedit", "-s", all);
     }
 
-    /** A copy for the next {@link #run}, because pdbedit converts an older database in place. */
+    /** Copies the database for the next {@link #run}, because pdbedit converts an older database in place. */
     private String backend(Path database, String group) throws HostException {
         try (InputStream in = Files.newInputStream(database)) {
             if (!Arrays.equals(in.readNBytes(TDB_MAGIC.length), TDB_MAGIC)) {

@@ -90,7 +90,10 @@ public final class SmbProbe {
         return errors;
     }
 
-    /** An anonymous client has no home share. Samba finds one for every Unix user, but only if [homes] is loaded. */
+    /**
+     * The share name to probe. For [homes] it is root's share, because an anonymous client has none. Samba finds that
+     * share only if [homes] is loaded.
+     */
     private static String nameToConnect(Share share) {
         return share.name().equalsIgnoreCase(SmbConf.HOMES) ? "root" : share.name();
     }

@@ -98,7 +98,7 @@ class PersistentHandlesTest extends Sandbox {
         return new SmbServerAdapter(EXEC, host.servers(appliance));
     }
 
-    /** Where possible, the shared directory is a dataset or subvolume. */
+    /** Creates and mounts the volume. Where possible, the shared directory is a dataset or subvolume. */
     private void createVolume(String fileSystem) throws Exception {
         if (fileSystem.equals("zfs")) {
             zfs = ZfsDaemon.start(this, "a").within();
@@ -111,7 +111,7 @@ class PersistentHandlesTest extends Sandbox {
         ServerHost.forEveryone(host.volume.resolve("vm"));
     }
 
-    /** Other mounts take the device numbers that the volume had. */
+    /** Remounts the volume after other mounts have taken its device numbers. */
     private void moveToAnotherDevice(String fileSystem) throws Exception {
         String occupy = "for n in $(seq 20); do mount --mkdir -t tmpfs none other$n; done";
         if (fileSystem.equals("zfs")) {
@@ -132,17 +132,17 @@ class PersistentHandlesTest extends Sandbox {
         return client;
     }
 
-    /** MS-SMB2 2.2.13.2.11. */
+    /** The create context that requests a persistent handle (MS-SMB2 2.2.13.2.11). */
     private static ByteBuffer request(int guid) {
         return context("DH2Q", buffer(32).putInt(4, PERSISTENT).putInt(16, guid));
     }
 
-    /** MS-SMB2 2.2.13.2.12. */
+    /** The create context that reclaims a handle (MS-SMB2 2.2.13.2.12). */
     private static ByteBuffer reclaim(ByteBuffer handle, int guid) {
         return context("DH2C", buffer(36).put(0, handle, 0, 16).putInt(16, guid).putInt(32, PERSISTENT));
     }
 
-    /** Linux adds a request for the file's ID to every open. */
+    /** Adds a request for the file's ID, as Linux does in every open. */
     private static ByteBuffer asLinux(ByteBuffer reclaim) {
         return buffer(64 + 24)
                 .put(0, reclaim, 0, reclaim.capacity())
