@@ -263,7 +263,10 @@ public record Backing(Path path, Volume volume) {
         }
     }
 
-    /** Uses reflection, because newer compilers warn about every reference to ExtendedOpenOption. */
+    /**
+     * The option for direct I/O. It is found by reflection, because newer compilers warn about every reference to
+     * ExtendedOpenOption.
+     */
     private static Optional<OpenOption> direct() {
         try {
             Class<?> extended = Class.forName("com.sun.nio.file.ExtendedOpenOption");

@@ -26,7 +26,7 @@ public record BlockStat(long completed, long sectors, long inFlight) {
         }
     }
 
-    /** Empty if the device is gone. */
+    /** Reads the counters; empty if the device is gone. */
     public static Optional<BlockStat> read(Path directory) {
         try {
             long[] fields = Stream.of(

@@ -16,7 +16,10 @@ public record DiskContent(String type, String uuid, String label) {
     private static final int NOTHING_FOUND = 2;
     private static final int AMBIGUOUS = 8;
 
-    /** Ignores DRBD's metadata for a DRBD volume, so that the file system on its backing device is found. */
+    /**
+     * Probes the device. Ignores DRBD's metadata for a DRBD volume, so that the file system on its backing device is
+     * found.
+     */
     public static DiskContent read(Exec exec, Path device, Volume volume, Call call) throws HostException {
         if (!Files.isRegularFile(device)) {
             // Writes by DRBD or by another host bypass the page cache that blkid reads through.

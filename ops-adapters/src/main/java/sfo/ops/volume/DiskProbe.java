@@ -18,7 +18,9 @@ import sfo.protocol.model.Volume;
 /** Tests the device or file below one volume. It reads in a child process, because a hung disk would block the agent. */
 public final class DiskProbe {
     private static final Duration READ_WAIT = Duration.ofSeconds(2);
-    /** A read that hangs cannot be killed, so there is no point in starting another one soon. */
+    /**
+     * The time limit of a read. It is long because a hung read cannot be killed, and starting another would not help.
+     */
     private static final Duration READ_LIMIT = Duration.ofMinutes(10);
 
     private final Exec exec;
@@ -104,7 +106,7 @@ public final class DiskProbe {
         return outcome(volume, read, "reads", READ_WAIT);
     }
 
-    /** Also flushes, because a hung disk may still answer reads from its own cache. */
+    /** Like {@link #read}, but also flushes, because a hung disk may still answer reads from its own cache. */
     public Optional<Fault> readAndFlush(Volume volume, Duration flushWait) throws HostException {
         Optional<Fault> fault = read(volume);
         if (fault.isPresent()) {

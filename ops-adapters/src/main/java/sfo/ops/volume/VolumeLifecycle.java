@@ -33,12 +33,12 @@ public interface VolumeLifecycle {
         return false;
     }
 
-    /** Creates this volume from existing data. */
+    /** The operations that create this volume from existing data. */
     default ExistingVolumes existing(Volume volume) throws HostException {
         return existing();
     }
 
-    /** Creates volumes from existing data. */
+    /** The operations that create volumes from existing data. */
     default ExistingVolumes existing() throws HostException {
         throw new HostException("--keep-data needs the built-in mirror, which this appliance does not have");
     }

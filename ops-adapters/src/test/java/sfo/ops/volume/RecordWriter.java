@@ -29,7 +29,7 @@ public final class RecordWriter {
         void write(int number) throws IOException;
     }
 
-    /** Returns after the first records. */
+    /** Starts writing, and returns after the first records. */
     public RecordWriter(Sandbox sandbox, Store store, AutoCloseable files) {
         thread = new Thread(() -> writeUntilStopped(store, files), "record writer");
         thread.setDaemon(true);
@@ -75,7 +75,7 @@ public final class RecordWriter {
         awaitWrites(20);
     }
 
-    /** Fails at once if a write fails. */
+    /** Waits for this many further writes. Fails at once if a write fails. */
     public void awaitWrites(int more) {
         int wanted = acknowledged() + more;
         until(more + " more writes", () -> acknowledged() > wanted || !error.isEmpty());

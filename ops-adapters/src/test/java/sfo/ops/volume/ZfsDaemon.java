@@ -59,7 +59,7 @@ public final class ZfsDaemon {
         return List.of("nsenter", "-t", String.valueOf(init.pid()), "-m", "-u", "--");
     }
 
-    /** ZFS commands hang while the daemon is paused. */
+    /** Pauses or resumes the daemon. ZFS commands hang while it is paused. */
     public void pause(boolean pause) throws Exception {
         run("kill", pause ? "-STOP" : "-CONT", init.pid());
     }
