@@ -19,11 +19,14 @@ import sfo.ops.volume.BlockStat;
 public final class BlockErrorLog {
     private static final Logger LOG = LoggerFactory.getLogger(BlockErrorLog.class);
     private static final int REMEMBERED = 1000;
-    /** Leaves out unsupported operations, discards and reservation conflicts, which say nothing about the medium. */
+    /**
+     * Matches a failed request. Leaves out unsupported operations, discards and reservation conflicts, which say
+     * nothing about the medium.
+     */
     private static final Pattern REQUEST = Pattern.compile(
             "((?:I/O|critical (?:medium|target|space allocation)|protection|timeout|device offline) error),"
                     + " dev (\\S+), sector (\\d{1,18}) op 0x\\w+:\\((READ|WRITE|FLUSH)\\)");
-    /** Device-mapper logs no failed requests, but ext4 and XFS log their failed writes. */
+    /** Matches the failed writes that ext4 and XFS log. Device-mapper itself logs no failed requests. */
     private static final Pattern WRITEBACK =
             Pattern.compile("^Buffer I/O error on device (\\S+),|^(\\S+): writeback error on inode");
 

@@ -167,7 +167,10 @@ public final class DiskErrors {
         }
     }
 
-    /** The data directory may be on the failing disk, so the fault is reported even if it cannot be stored. */
+    /**
+     * Stores the errors. The data directory may be on the failing disk, so the fault is reported even if it cannot be
+     * stored.
+     */
     private void store(Stored next) {
         if (saved && known.equals(Optional.of(next))) {
             return;

@@ -20,7 +20,7 @@ public final class ErrorCounters implements VolumeHealth {
     private static final Duration INTERVAL = Duration.ofSeconds(15);
     private static final Duration LIMIT = Duration.ofMinutes(10);
     static final Pattern BTRFS = Pattern.compile("(?m)^\\[(.+)]\\.\\w+_errs +[1-9]");
-    /** The columns are NAME, STATE, READ, WRITE and CKSUM. */
+    /** Matches a device with errors in {@code zpool status}. The columns are NAME, STATE, READ, WRITE and CKSUM. */
     static final Pattern ZFS = Pattern.compile("(?m)^\\s+(\\S+) +[A-Z]+ +(?:0 +){0,2}[1-9]");
 
     private final Exec exec;
@@ -38,7 +38,10 @@ public final class ErrorCounters implements VolumeHealth {
         this.reset = reset;
     }
 
-    /** A standby has only the directory above the subvolume. */
+    /**
+     * The counters of a subvolume's file system. They are read through the parent directory, because a standby lacks
+     * the subvolume.
+     */
     public static ErrorCounters ofSubvolume(Exec exec, String volume, Path subvolume) {
         String parent = subvolume.resolveSibling("").toString();
         return new ErrorCounters(

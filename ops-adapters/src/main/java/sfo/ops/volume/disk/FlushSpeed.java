@@ -15,10 +15,10 @@ import sfo.ops.volume.BlockStat;
 
 /** Finds out whether a disk flushes slowly, without writing to it. */
 public final class FlushSpeed {
-    /** One revolution at 15,000 rpm. */
+    /** The flush time that counts as slow: one revolution at 15,000 rpm. */
     private static final int SLOW_MICROSECONDS = 4_000;
 
-    /** Lower values of the rotation rate mean "not reported" or "not rotating" (SBC-3, VPD page B1h). */
+    /** The lowest real rotation rate. Lower values mean "not reported" or "not rotating" (SBC-3, VPD page B1h). */
     private static final int LOWEST_RPM = 0x401;
 
     private FlushSpeed() {}
