@@ -182,7 +182,7 @@ public record DrbdFiles(
                         .or(() -> peers(volume).stream().findFirst()));
     }
 
-    /** DRBD 9 has moved the fencing option from the disk to the connection. */
+    /** Whether the host has DRBD 9, which moved the fencing option from the disk to the connection. */
     static boolean isVersion9() throws HostException {
         return read(Path.of("/proc/drbd")).orElse("").startsWith("version: 9");
     }
@@ -201,7 +201,10 @@ public record DrbdFiles(
         }
     }
 
-    /** drbdadm finds its own section by {@code uname -n}. The other section's name only has to differ. */
+    /**
+     * Renders the resource file. drbdadm finds its own section by {@code uname -n}. The other section's name only has
+     * to differ.
+     */
     String text(Volume volume, String host, ManagedDrbd.Secret secret, Local local) throws HostException {
         ManagedDrbd managed = volume.managedDrbd().orElseThrow();
         String peer = Stream.of(local.peer().stream(), publishedPeer(volume).stream(), peers(volume).stream())

@@ -43,8 +43,8 @@ final class DrbdHealth implements VolumeHealth {
     }
 
     /**
-     * DRBD detaches a disk at its first error, and a standby reattaches it. The disk may still have bad sectors, so the
-     * fault remains until the disk has been resynced and read in full.
+     * Reports a disk that has failed earlier. DRBD detaches a disk at its first error, and a standby reattaches it. The
+     * disk may still have bad sectors, so the fault remains until the disk has been resynced and read in full.
      */
     Optional<Fault> earlierErrors(DrbdStatus status, long now) {
         if (!status.isDetached()) {
@@ -103,9 +103,9 @@ final class DrbdHealth implements VolumeHealth {
     }
 
     /**
-     * A hung disk is detached, so that the replica completes the requests. A primary without usable data fails them
-     * all. DRBD crashes the kernel if a detached disk completes a request later, so this is done only to release the
-     * volume.
+     * Detaches a hung disk, so that the replica completes the requests. On a primary without usable data, all requests
+     * fail instead. DRBD crashes the kernel if a detached disk completes a request later, so this is done only to
+     * release the volume.
      */
     @Override
     public boolean cutOff(Call call) throws HostException {

@@ -72,7 +72,10 @@ record DrbdObserver(DrbdVolume side) {
         return armed || moved || verifies || uninvited;
     }
 
-    /** A failure must not make the replica look failed, which would block a failover. The next probe tries again. */
+    /**
+     * Applies changed mirror addresses. An error is only logged, because a replica that looks failed would block a
+     * failover. The next probe tries again.
+     */
     private boolean followAddresses(Volume volume, DrbdStatus now, Call call) {
         try {
             return side.link.followAddresses(volume, now, call);

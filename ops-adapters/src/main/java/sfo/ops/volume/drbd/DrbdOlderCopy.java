@@ -99,7 +99,7 @@ record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
         }
     }
 
-    /** Also ends an interrupted restore, for a disk that is about to be overwritten. */
+    /** Discards the copy. Also ends an interrupted restore, for a disk that is about to be overwritten. */
     void forget(Call call) throws HostException {
         drop(call);
         DrbdFiles.delete(restoring());

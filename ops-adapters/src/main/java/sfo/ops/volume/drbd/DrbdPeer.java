@@ -22,7 +22,7 @@ record DrbdPeer(String name, boolean diskless, Map<String, String> values) {
         return named.isEmpty() ? withDisk : named;
     }
 
-    /** Ignores case, and a domain suffix that only one of the names has. */
+    /** Whether two names denote the same host. Ignores case, and a domain suffix that only one of the names has. */
     private static boolean sameHost(String first, String second) {
         String one = first.toLowerCase(Locale.ROOT) + ".";
         String other = second.toLowerCase(Locale.ROOT) + ".";

@@ -43,7 +43,7 @@ final class DrbdProtection {
         changes = new ChangeDetector(exec, side.file, side.folder());
     }
 
-    /** After a boot, the resource stays down until a primary asks for the replica. */
+    /** Locks the disk if the resource is down, as it is after a boot until a primary asks for the replica. */
     void claimIfDown(Volume volume, Call call) {
         try {
             if (side.backing(volume).isPresent()
@@ -82,7 +82,10 @@ final class DrbdProtection {
         changes.unseal();
     }
 
-    /** New metadata leads to a full copy, so the disk needs no verification when it is next attached. */
+    /**
+     * Forgets earlier changes. New metadata leads to a full copy, so the disk needs no verification when it is next
+     * attached.
+     */
     void onNewMetadata() throws HostException {
         changes.reset();
         phase = Phase.WAITING;

@@ -20,7 +20,7 @@ record DrbdSettings(boolean version9, List<DrbdPeer> peers) {
     private static final Pattern OPTION = Pattern.compile(" --([\\w-]+)=(\\S+)");
     private static final Pattern PEER_COMMAND = Pattern.compile(" (?:new-peer|peer-device-options) \\S+ (\\d+)");
     private static final Pattern STATEMENT = Pattern.compile("(?m)^\\s*([\\w-]+)[ \\t]+\"?([^\\s\";]+)\"?;");
-    /** Nothing else is retained; the input also contains the shared secret. */
+    /** The settings to keep. All others are dropped, because the input also contains the shared secret. */
     private static final Set<String> USED =
             Set.of("_name", "bitmap", "protocol", "ko-count", "fencing", "quorum", "on-no-quorum");
 

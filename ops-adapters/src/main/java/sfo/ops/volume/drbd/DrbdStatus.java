@@ -36,12 +36,15 @@ public record DrbdStatus(
         String minor) {
     private static final Pattern NODE = Pattern.compile(" peer-node-id:(\\d+)");
 
-    /** Empty if the resource is not up. */
+    /** Parses the status; empty if the resource is not up. */
     public static Optional<DrbdStatus> parse(String events) {
         return parse(events, Set.of());
     }
 
-    /** Of several peers, describes the one that is among {@code members}; see {@link DrbdPeer#replicas}. */
+    /**
+     * Parses the status. If there are several peers, it describes the one that is among {@code members}; see
+     * {@link DrbdPeer#replicas}.
+     */
     static Optional<DrbdStatus> parse(String events, Set<String> members) {
         Map<String, String> said = new HashMap<>();
         Map<String, Map<String, String>> byNode = new LinkedHashMap<>();
@@ -122,7 +125,7 @@ public record DrbdStatus(
         return replication.startsWith("Verify");
     }
 
-    /** Both sides have every write. */
+    /** Whether both sides have every write. */
     public boolean isEqual() {
         return isConnected()
                 && (replication.equals("Established") || isVerifying())

@@ -16,7 +16,7 @@ import sfo.protocol.model.Volume;
  * of public keys for as long as DRBD is disconnected. Call with the monitor of the {@link DrbdVolume} held.
  */
 final class DrbdTunnel {
-    /** An attempt lasts long enough for WireGuard to repeat a lost handshake twice. */
+    /** The length of a connection attempt, which lets WireGuard repeat a lost handshake twice. */
     private static final Duration ATTEMPT = Duration.ofSeconds(15);
 
     private record Attempt(String ownKey, Peer peer, long startedAt, long receivedBefore) {}
@@ -123,7 +123,10 @@ final class DrbdTunnel {
         return "the tunnel of volume " + volume.name() + " (UDP port " + volume.port() + ")";
     }
 
-    /** Without exchanges, the peer is down or mirroring is disabled. Neither is a fault of the tunnel. */
+    /**
+     * Ends the attempt if the key exchanges have stopped. The peer is then down or mirroring is disabled, and neither
+     * is a fault of the tunnel.
+     */
     private void forgetIfAbandoned() {
         if (System.nanoTime() - exchangedAt > ATTEMPT.toNanos()) {
             endAttempt();

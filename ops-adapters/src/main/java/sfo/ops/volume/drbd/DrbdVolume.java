@@ -33,7 +33,7 @@ import sfo.protocol.model.Volume;
 final class DrbdVolume {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdVolume.class);
 
-    /** A disk that has failed is tried again this often. */
+    /** The interval between attempts to reattach a failed disk. */
     private static final Duration REATTACH = Duration.ofMinutes(1);
 
     private static final Duration ADDRESS_TIMEOUT = Duration.ofSeconds(10);
@@ -97,7 +97,10 @@ final class DrbdVolume {
         return changed;
     }
 
-    /** The kernel does not repeat an event, so the next tick must inspect again. Returns whether the failure is new. */
+    /**
+     * Makes the next tick inspect again, because the kernel does not repeat an event. Returns whether the failure is
+     * new.
+     */
     boolean onInspectionFailed() {
         looked = Optional.empty();
         return announce(List.of());

@@ -31,10 +31,13 @@ record WireGuardDevice(Exec exec, int port) {
 
     private static final int ETHERNET_MTU = 1500;
 
-    /** WireGuard rejects older session keys. */
+    /** The age after which WireGuard rejects a session key. */
     private static final int SESSION_SECONDS = 180;
 
-    /** Admits only the one connection, because other services may trust a client that has a loopback address. */
+    /**
+     * A packet filter that admits only the tunnelled connection, because other services may trust a client that has a
+     * loopback address.
+     */
     private static final String FILTER = """
             table ip %1$s {
               chain input {
@@ -90,7 +93,10 @@ record WireGuardDevice(Exec exec, int port) {
         return Files.exists(sysctls());
     }
 
-    /** drbdadm rejects the host's whole configuration if no interface has a resource's address. */
+    /**
+     * Adds this end's address to the loopback interface. drbdadm rejects the host's whole configuration if no interface
+     * has a resource's address.
+     */
     void assignAddress(End own, Call call) throws HostException {
         removeAddress(own.other(), call);
         if (!hasAddress(own)) {
@@ -181,7 +187,7 @@ record WireGuardDevice(Exec exec, int port) {
                 .toList();
     }
 
-    /** Changes whenever the peer answers. */
+    /** The number of bytes received, which changes whenever the peer answers. */
     long receivedBytes(Call call) throws HostException {
         return show("transfer", call)
                 .lines()
