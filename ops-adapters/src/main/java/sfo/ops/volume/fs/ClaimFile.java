@@ -86,7 +86,10 @@ public final class ClaimFile {
         }
     }
 
-    /** Empty on a volume that is replicated by snapshots, whose replica has other handles. */
+    /**
+     * The claim file's handle; empty on a volume that is replicated by snapshots, because handles differ on its
+     * replica.
+     */
     private static Optional<String> handle(Path point) throws HostException, IOException {
         boolean stable = Mounts.at(point)
                 .filter(mount -> mount.root().equals("/")
@@ -123,7 +126,7 @@ public final class ClaimFile {
         }
     }
 
-    /** Returns false if the file exists and there is no space to change it. */
+    /** Writes the claim in place. Returns false if the file exists and there is no space to change it. */
     private static boolean tryWrite(Path file, Claim claim, Optional<String> handle) throws IOException {
         try {
             if (Files.exists(file) && Files.size(file) == SECTOR) {

@@ -26,7 +26,10 @@ final class DirtyLimit {
 
     static final long BYTES = 64L << 20;
 
-    /** btrfs does not write back its first 32 MiB of metadata, so a limit near that would stall its writers. */
+    /**
+     * The limit for btrfs. btrfs does not write back its first 32 MiB of metadata, so a limit near that would stall its
+     * writers.
+     */
     static final long BTRFS_BYTES = 256L << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(DirtyLimit.class);
@@ -73,7 +76,7 @@ final class DirtyLimit {
         }
     }
 
-    /** Volumes are mounted at ROOT/GROUP/VOLUME. */
+    /** The ROOT of a volume that is mounted at ROOT/GROUP/VOLUME. */
     private static Path mountRoot(Mount mount) {
         return mount.point().resolve("../..").normalize();
     }
@@ -95,7 +98,7 @@ final class DirtyLimit {
         return false;
     }
 
-    /** Empty for ZFS, which has a write throttle of its own. */
+    /** The mount's bdi; empty for ZFS, which has a write throttle of its own. */
     private Optional<Bdi> bdiOf(Mount mount) throws IOException {
         if (!mount.source().startsWith("/dev/")) {
             return Optional.empty();
@@ -121,7 +124,7 @@ final class DirtyLimit {
         return Files.exists(link) ? Optional.of(new Bdi(link.toRealPath())) : Optional.empty();
     }
 
-    /** In bytes. */
+    /** The host's dirty threshold, in bytes. */
     private long hostThreshold(Bdi unlimited) throws IOException {
         if (unlimited.hasStrictLimit()) {
             return unlimited.read("max_bytes");
@@ -134,7 +137,10 @@ final class DirtyLimit {
                 .orElseThrow(() -> new IOException(vmstat + " has no " + key.strip()));
     }
 
-    /** The writes are ordered so that no intermediate state looks like an administrator's limit. */
+    /**
+     * A device's writeback settings in sysfs. They are changed in an order in which no intermediate state looks like an
+     * administrator's limit.
+     */
     private record Bdi(Path directory) {
         boolean hasStrictLimit() {
             return Files.exists(directory.resolve("strict_limit"));
@@ -161,7 +167,10 @@ final class DirtyLimit {
             write(ratio("min"), 0);
         }
 
-        /** Without a minimum, an idle device's share decays to zero, and a strict limit delays its next writes. */
+        /**
+         * The minimum share to set with this maximum. Without one, an idle device's share decays to zero, and a strict
+         * limit delays its next writes.
+         */
         private long minimumFor(long maximum) {
             return Math.min((maximum + 1) / 2, whole() / 100);
         }

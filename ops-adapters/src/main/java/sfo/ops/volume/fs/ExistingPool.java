@@ -115,7 +115,10 @@ public final class ExistingPool {
         return notes;
     }
 
-    /** A path below the pool's root keeps its place relative to the root. Any other path is appended to the new root. */
+    /**
+     * A dataset's new mountpoint. A path below the pool's root keeps its place relative to the root. Any other path is
+     * appended to the new root.
+     */
     static Path moved(Path old, String oldRoot, Path newRoot) {
         boolean inside = old.startsWith(oldRoot) && !old.equals(Path.of(oldRoot));
         return newRoot.resolve(Path.of(inside ? oldRoot : "/").relativize(old));
@@ -126,7 +129,7 @@ public final class ExistingPool {
         zfs.set("mountpoint", moved.toString(), dataset, call);
     }
 
-    /** ZFS reports a mountpoint with the alternate root in front. */
+    /** Removes the alternate root, which ZFS puts in front of a reported mountpoint. */
     private String stored(String reported) {
         return Path.of(reported).startsWith(altRoot) ? "/" + altRoot.relativize(Path.of(reported)) : reported;
     }

@@ -67,7 +67,7 @@ public record FileId(long inode, String handle) {
         }
     }
 
-    /** Follows symbolic links. Empty if there is no such file. */
+    /** Identifies a file, following symbolic links; empty if there is no such file. */
     public static Optional<FileId> of(Path file) throws IOException {
         ByteBuffer handle = ByteBuffer.allocate(HEADER_BYTES + MAX_HANDLE_BYTES).order(ByteOrder.nativeOrder());
         handle.putInt(0, MAX_HANDLE_BYTES);

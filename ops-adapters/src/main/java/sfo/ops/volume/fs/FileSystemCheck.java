@@ -20,10 +20,10 @@ import sfo.protocol.plan.Resource.CheckedFileSystem;
 public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
     private static final Logger LOG = LoggerFactory.getLogger(FileSystemCheck.class);
 
-    /** Lower exit codes of e2fsck mean that the file system is clean now. */
+    /** The exit code of e2fsck for uncorrected errors. Lower codes mean that the file system is clean now. */
     private static final int E2FSCK_UNCORRECTED = 4;
 
-    /** xfs_repair has changed nothing, because the log holds changes or cannot be read. */
+    /** The exit code of xfs_repair if it changed nothing because the log holds changes or cannot be read. */
     private static final int XFS_DIRTY_LOG = 2;
 
     private static final int REPORTED_CHARACTERS = 500;
@@ -47,7 +47,7 @@ public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
         return CheckedFileSystem.class;
     }
 
-    /** Each checker comes in the same package as its mkfs, which is required already. */
+    /** Reports nothing, because each checker comes in the same package as its mkfs, which is required already. */
     @Override
     public List<Lack> lacks() {
         return List.of();

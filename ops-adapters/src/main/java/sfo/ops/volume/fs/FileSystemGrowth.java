@@ -62,7 +62,7 @@ public final class FileSystemGrowth {
         }
     }
 
-    /** The new size is on disk when this returns. */
+    /** Grows the file system. The new size is on disk when this returns. */
     public void grow(String group, Volume volume, Call call) throws HostException {
         Path disk = disks.apply(group, volume);
         Path point = mountPoints.apply(group, volume.name());
@@ -85,7 +85,7 @@ public final class FileSystemGrowth {
         exec.need(call, "sync", "--file-system", point.toString());
     }
 
-    /** The only device of a btrfs does not have ID 1 if an earlier device was removed. */
+    /** The ID of a btrfs file system's only device. It is not 1 if an earlier device was removed. */
     private String deviceId(Path point, Call call) throws HostException {
         String usage = exec.need(call, "btrfs", "device", "usage", point.toString());
         Matcher id = Pattern.compile(", ID: (\\d+)").matcher(usage);

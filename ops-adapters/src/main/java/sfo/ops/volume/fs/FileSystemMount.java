@@ -124,7 +124,10 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
         }
     }
 
-    /** The limit goes first, because another volume may take over a loop device as soon as it is free. */
+    /**
+     * Removes the dirty limit and then unmounts, because another volume may take over the loop device as soon as it is
+     * free.
+     */
     private void unmount(Path point, Call call) throws HostException {
         Optional<Mounts.Mount> mount = Mounts.at(point);
         if (mount.isPresent() && !copies) {
@@ -198,7 +201,10 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
         return isOf(mount, disk) && (mount.readOnly() || ClaimFile.refusesWrites(mount.point()));
     }
 
-    /** Every subvolume and every dataset has a device number of its own. */
+    /**
+     * Whether the mount is of this disk. Directories can be compared by identity, because every subvolume and dataset
+     * has its own device number.
+     */
     private static boolean isOf(Mounts.Mount mount, Path disk) throws HostException {
         try {
             return Files.isDirectory(disk)

@@ -19,7 +19,7 @@ public final class FileSystems {
     /** The exit code of blkid if it finds no signature. */
     private static final int NOTHING_FOUND = 2;
 
-    /** The versions from 1.47 on. */
+    /** Matches mke2fs 1.47 and later. */
     private static final Pattern PREZEROED_SINCE = Pattern.compile("mke2fs (1\\.(4[7-9]|[5-9]\\d)|[2-9])\\.");
 
     private static final int MKFS_ATTEMPTS = 5;
@@ -27,8 +27,8 @@ public final class FileSystems {
     private FileSystems() {}
 
     /**
-     * Before it writes, mkfs.btrfs examines every mounted loop device, and fails if an unrelated one is detached at that
-     * moment. Only its message shows this cause. It is then run again.
+     * Runs mkfs, and retries after one known race: before it writes, mkfs.btrfs examines every mounted loop device, and
+     * fails if an unrelated one is detached at that moment. Only its message shows this cause.
      */
     public static void runMkfs(Exec exec, List<String> argv, Call call) throws HostException {
         for (int attempt = 1; ; attempt++) {

@@ -20,7 +20,7 @@ public final class LoopDevices {
     private static final Logger LOG = LoggerFactory.getLogger(LoopDevices.class);
     private static final int FUSE_WRITE_KIBIBYTES = 1024;
 
-    /** Long enough for one round of probes, and much shorter than the pause before the next. */
+    /** How long a scan is reused: enough for one round of probes, and much less than the pause before the next. */
     private static final Duration ROUND = Duration.ofMillis(250);
 
     private static Map<Path, String> lastScan = Map.of();
@@ -29,8 +29,8 @@ public final class LoopDevices {
     private LoopDevices() {}
 
     /**
-     * FUSE splits the default request of 1,280 KiB in two, and the replica flushes each part. Call this before mounting,
-     * because it waits for the requests in flight.
+     * Limits the device's requests to the size of one FUSE write. FUSE splits the default request of 1,280 KiB in two,
+     * and the replica flushes each part. Call this before mounting, because it waits for the requests in flight.
      */
     static void fitRequestsToFuse(Path loop) {
         try {
@@ -54,7 +54,7 @@ public final class LoopDevices {
                 .toList();
     }
 
-    /** For periodic probes only: all volumes share one scan, which may be a moment old. */
+    /** Like {@link #over}, for periodic probes only: all volumes share one scan, which may be a moment old. */
     public static synchronized List<Path> recentlyOver(Path file) throws HostException {
         if (System.nanoTime() - scanAgainAt >= 0) {
             lastScan = scan();
@@ -95,7 +95,10 @@ public final class LoopDevices {
         }
     }
 
-    /** Replaces any earlier device, whose cache may be stale. Never with direct I/O: over FUSE, it loses writes. */
+    /**
+     * Attaches a new loop device in place of any earlier one, whose cache may be stale. It never uses direct I/O, which
+     * loses writes over FUSE.
+     */
     static Path attach(Exec exec, Path file, Call call) throws HostException {
         detach(exec, file, call);
         return Path.of(

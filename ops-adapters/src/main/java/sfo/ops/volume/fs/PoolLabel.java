@@ -16,7 +16,7 @@ import sfo.ops.api.HostException;
 public record PoolLabel(String name, String guid, boolean exported, boolean singleDevice, boolean onDevice) {
     private static final String EXPORTED = "1";
 
-    /** Empty if the device has no label, or that of a spare or cache device. */
+    /** Reads the label; empty if the device has none, or is a spare or cache device. */
     public static Optional<PoolLabel> read(Zfs zfs, Path disk, Call call) throws HostException {
         // The exit code for a missing label differs between versions.
         return parse(zfs.run(call, "zdb", "-l", disk.toString()).out());

@@ -30,7 +30,10 @@ public record ZfsFeatures(Zfs zfs) {
         return hasCompatibility(call) ? List.of("-o", "compatibility=openzfs-2.0-linux") : List.of();
     }
 
-    /** The property needs release 2.1 of both the tools and the kernel module. */
+    /**
+     * Whether ZFS has the {@code compatibility} property, which needs release 2.1 of both the tools and the kernel
+     * module.
+     */
     private boolean hasCompatibility(Call call) throws HostException {
         Exec.Output output = zfs.run(call, "zfs", "version");
         if (!output.ok() && !output.err().contains("unrecognized command")) {
@@ -61,7 +64,7 @@ public record ZfsFeatures(Zfs zfs) {
                         "zfs set acltype=posixacl " + dataset));
     }
 
-    /** Empty unless the pool is imported here. */
+    /** The pool's findings; empty unless it is imported here. */
     public List<Reason> poolFindings(String pool, Call call) throws HostException {
         if (zfs.imported(each -> each.name().equals(pool), call).isEmpty()) {
             return List.of();
@@ -70,7 +73,10 @@ public record ZfsFeatures(Zfs zfs) {
                 .toList();
     }
 
-    /** The other members' releases are unknown here, so this warns until the operator has chosen a feature set. */
+    /**
+     * Warns about newer pool features until the operator has chosen a feature set, because the other members' ZFS
+     * releases are unknown here.
+     */
     private Optional<Reason> featureFinding(String pool, Call call) throws HostException {
         if (!hasCompatibility(call)) {
             return Optional.empty();
