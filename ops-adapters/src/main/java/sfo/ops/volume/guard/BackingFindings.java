@@ -15,7 +15,10 @@ public final class BackingFindings {
 
     private BackingFindings() {}
 
-    /** A changed replica is outdated, even while it receives writes. */
+    /**
+     * The state to report for a backing that was changed outside its mirror. A changed replica is outdated, even while
+     * it receives writes.
+     */
     public static MirrorState changed(MirrorRecord record, MirrorState state) {
         boolean current = state.role() == Role.SECONDARY
                 && Set.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN).contains(state.sync());
@@ -50,7 +53,10 @@ public final class BackingFindings {
                 "unmount or detach it on " + appliance + "; to find it, run: lsblk; losetup --list");
     }
 
-    /** The storage daemon still serves the original, but could not open it again. */
+    /**
+     * The finding for a backing that was removed or replaced. The storage daemon still serves the original, but could
+     * not open it again.
+     */
     public static Reason replaced(MirrorRecord record, String appliance, Path backing) {
         return ReasonCode.BACKING_UNUSABLE.blocks(
                 name(record, appliance, backing) + "was removed or replaced while it is in use",

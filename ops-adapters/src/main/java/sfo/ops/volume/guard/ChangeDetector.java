@@ -44,7 +44,7 @@ public final class ChangeDetector {
         watcher = new GuardProcess(exec, "watch", run);
     }
 
-    /** May be called on any thread. */
+    /** The current trust level. May be called on any thread. */
     public Trust trust() {
         if (Files.exists(changed.file())) {
             return Trust.CHANGED;
@@ -61,13 +61,13 @@ public final class ChangeDetector {
         }
     }
 
-    /** Call only after recording that the whole backing will be compared or copied. */
+    /** Trusts the backing again. Call only after recording that the whole backing will be compared or copied. */
     public void reset() throws HostException {
         changed.clear();
         unverified.clear();
     }
 
-    /** False for a volume that only an earlier release has used. */
+    /** Whether a stamp is stored. There is none for a volume that only an earlier release has used. */
     public boolean hasHistory() {
         return Files.exists(stampFile);
     }
@@ -90,7 +90,7 @@ public final class ChangeDetector {
         store(takeStamp(backing, call));
     }
 
-    /** Call before the mirror can write. */
+    /** Invalidates the stamp. Call before the mirror can write. */
     public void unseal() throws HostException {
         store(read(BOOT_ID));
     }

@@ -58,7 +58,7 @@ final class GuardProcess {
         return read(logFile()).strip();
     }
 
-    /** Replaces a running process. The protection is in effect when this returns. */
+    /** Starts the process, replacing any that is running. The protection is in effect when this returns. */
     void start(Path backing, List<String> arguments, Call call) throws HostException {
         stop();
         try {
@@ -101,7 +101,10 @@ final class GuardProcess {
         }
     }
 
-    /** An empty command line is not proof of an exit, because a process loses it before closing its files. */
+    /**
+     * Whether the process is gone or a zombie. An empty command line would not prove that, because a process loses it
+     * before closing its files.
+     */
     static boolean hasExited(long pid) {
         String stat = read(Path.of("/proc/" + pid + "/stat"));
         return stat.isEmpty() || stat.contains(") Z ");
