@@ -24,15 +24,18 @@ import sfo.ops.volume.nbd.GenericNetlink.Attributes;
  * doc/proto.md.
  */
 public final class NbdDevices {
-    /** Requests wait for a new core daemon until {@link #fail}, because its start may wait for the replica vote. */
+    /**
+     * How long requests wait for a new core daemon. In effect they wait until {@link #fail}, because the daemon's start
+     * may wait for the replica vote.
+     */
     private static final Duration RECONNECT = Duration.ofDays(365);
     /** The timeout after which requests that were in flight to a dead daemon are sent again. */
     private static final Duration RESEND = Duration.ofSeconds(10);
     /** The block size of a loop device. XFS refuses a device with larger blocks than the one that it was created on. */
     private static final long BLOCK = 512;
     /**
-     * The replica flushes after each request, and Linux 6.1 splits writes at 128 KiB. Larger requests would cost memory,
-     * because the daemon buffers 16 of them.
+     * The maximum request size. The replica flushes after each request, and Linux 6.1 splits writes at 128 KiB. Larger
+     * requests would cost memory, because the daemon buffers 16 of them.
      */
     private static final int REQUEST_KIBIBYTES = 1024;
 
