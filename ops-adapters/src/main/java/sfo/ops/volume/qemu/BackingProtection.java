@@ -130,7 +130,7 @@ final class BackingProtection {
         problem = "";
     }
 
-    /** May be called on any thread. */
+    /** The problems with the backing's protection. May be called on any thread. */
     List<Reason> findings(MirrorRecord record, String appliance, Backing backing) throws HostException {
         List<Reason> reasons = new ArrayList<>();
         if (isChanged()) {

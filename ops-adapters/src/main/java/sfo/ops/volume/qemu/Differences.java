@@ -22,7 +22,10 @@ import sfo.ops.volume.disk.DiskErrors;
 record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
     /** Pieces per batch. A stop request waits for at most one batch. */
     private static final int AT_ONCE = 128;
-    /** An unreadable batch is copied. The comparison fails after this many in a row. */
+    /**
+     * The number of consecutive unreadable batches after which the comparison fails. Until then, such a batch is
+     * copied.
+     */
     private static final int REFUSALS = 3;
 
     /** A byte range of the volume. */

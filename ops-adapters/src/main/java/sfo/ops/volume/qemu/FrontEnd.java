@@ -120,8 +120,8 @@ final class FrontEnd {
     }
 
     /**
-     * ZFS volumes use a file. OpenZFS would partition a device, and a pool that was created on a file has no
-     * partitions.
+     * Whether to use an NBD device. ZFS volumes use a file instead: OpenZFS would partition a device, and a pool that
+     * was created on a file has no partitions.
      */
     private boolean wantsDevice(Volume volume) {
         return kernel && volume.fileSystem() != Volume.FileSystem.ZFS;
@@ -161,13 +161,13 @@ final class FrontEnd {
     }
 
     /**
-     * A loop device punches a hole both to discard and to write zeros. QEMU 7.2 turns a hole into a discard, and its mirror
-     * drops discards, so the old data would stay. After ENOSYS, FUSE reports that holes are not supported, and the kernel
-     * writes the zeros itself.
+     * Wraps the client node so that requests to punch holes are refused. A loop device punches a hole both to discard
+     * and to write zeros. QEMU 7.2 turns a hole into a discard, and its mirror drops discards, so the old data would
+     * stay. After ENOSYS, FUSE reports that holes are not supported, and the kernel writes the zeros itself.
      *
-     * <p>Later versions turn a hole into a request to write zeros only if that is fast. If the primary's backing accepts it
-     * and the replica's does not, the mirror job fails. ENOTSUP refuses such a request, and makes QEMU carry out any other
-     * request for zeros as an ordinary write.
+     * <p>Later versions turn a hole into a request to write zeros only if that is fast. If the primary's backing
+     * accepts it and the replica's does not, the mirror job fails. ENOTSUP refuses such a request, and makes QEMU carry
+     * out any other request for zeros as an ordinary write.
      */
     private static Map<String, Object> refusingHoles(Map<String, Object> client) {
         List<Map<String, Object>> refusals = List.of(

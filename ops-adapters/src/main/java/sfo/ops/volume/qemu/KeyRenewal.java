@@ -75,8 +75,8 @@ final class KeyRenewal {
     }
 
     /**
-     * A primary can change its connection only while the link is up. A replica can change its certificate only by
-     * closing its server, so it waits until the link is down anyway.
+     * Loads the renewed certificate. A primary can change its connection only while the link is up. A replica can
+     * change its certificate only by closing its server, so it waits until the link is down anyway.
      *
      * @return false if the renewal must wait
      */

@@ -83,7 +83,7 @@ final class MirrorJobs {
         return limit > 0 && bytes > limit;
     }
 
-    /** A failed job counts as NONE, even before it is dismissed. */
+    /** The state of the mirror job. A failed job counts as NONE, even before it is dismissed. */
     Mirroring mirror(Call call) throws HostException {
         String status = job(JOB, call).map(j -> j.path("status").asText()).orElse("");
         return switch (status) {

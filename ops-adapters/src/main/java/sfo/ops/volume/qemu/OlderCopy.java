@@ -52,7 +52,8 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
     }
 
     /**
-     * Call before the first write of a resync. A failure does not stop the resync, which restores redundancy.
+     * Starts saving blocks. Call before the first write of a resync. A failure does not stop the resync, which restores
+     * redundancy.
      *
      * @param consistent whether the replica is usable now; otherwise an interrupted resync continues
      */

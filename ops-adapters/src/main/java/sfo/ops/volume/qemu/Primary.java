@@ -84,7 +84,9 @@ final class Primary {
         begin(mirror, side, record.of(volume).under(claim), target, equal, other, call);
     }
 
-    /** A resync that cannot finish would stall clients again and leave the replica unusable. */
+    /**
+     * Refuses a resync that is unlikely to finish, because it would stall clients again and leave the replica unusable.
+     */
     private static void refuseAnotherStall(QemuMirror mirror, QemuVolume side, Target target, Call call)
             throws HostException {
         if (side.stalls.stalledRecently(System.nanoTime())) {

@@ -85,7 +85,8 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
     }
 
     /**
-     * Coarser than the state, so that the facts do not change when a replica loses its primary between two inspections.
+     * Summarizes the state for the facts. It omits detail, so that the facts do not change when a replica loses its
+     * primary between two inspections.
      */
     private static String content(Sync sync) {
         return switch (sync) {
@@ -163,7 +164,10 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         });
     }
 
-    /** A primary whose daemon is restarted, or whose growth failed, serves without its replica. */
+    /**
+     * Waits for the write hold to be released if the primary will serve without its replica, as after a daemon restart
+     * or a failed growth.
+     */
     private static void awaitRelease(QemuVolume side) throws HostException {
         MirrorRecord record = side.needRecord();
         boolean mirrors = record.sync() == Sync.REPLICATING || record.sync() == Sync.BLOCKED;

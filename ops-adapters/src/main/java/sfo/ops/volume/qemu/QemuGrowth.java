@@ -50,7 +50,7 @@ public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
         });
     }
 
-    /** The new part of a device is zeroed, so that a scrub finds it equal on both appliances. */
+    /** Enlarges the backing. The new part of a device is zeroed, so that a scrub finds it equal on both appliances. */
     @Override
     public void prepare(String group, Volume volume, long prepared, Call call) throws HostException {
         mirror.with(group, volume.name(), side -> {

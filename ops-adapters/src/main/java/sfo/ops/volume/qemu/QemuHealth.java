@@ -34,7 +34,7 @@ final class QemuHealth implements VolumeHealth {
     private final QemuVolume side;
     private final Volume volume;
     private final DiskProbe disk;
-    /** The daemon that the last diagnosis has found to be silent without a reason. */
+    /** The daemon that the last diagnosis found unresponsive for no known reason. */
     private volatile Optional<StorageDaemon> suspect = Optional.empty();
 
     QemuHealth(QemuMirror mirror, QemuVolume side, Volume volume) {
@@ -132,8 +132,8 @@ final class QemuHealth implements VolumeHealth {
     }
 
     /**
-     * The FUSE daemon repeats the read of a bad sector for ever, and serves nothing else meanwhile. This gives its caller the
-     * error. Call with the volume locked.
+     * Fails the read of a bad sector, which the FUSE daemon would otherwise repeat forever while serving nothing else.
+     * Call with the volume locked.
      */
     static void endRepeatedRead(QemuVolume side) throws HostException {
         // Rearranging the nodes would wait for held writes.
@@ -146,7 +146,9 @@ final class QemuHealth implements VolumeHealth {
         }
     }
 
-    /** The path may no longer lead to the disk that is in use. */
+    /**
+     * Reports a fault only if it concerns the disk that the daemon has open, because the path may now lead to another.
+     */
     private Optional<Fault> inspectOpenDisk() throws HostException {
         Volume sized = side.needRecord().volume();
         return disk.inspect(sized)
@@ -234,7 +236,10 @@ final class QemuHealth implements VolumeHealth {
         return "the storage daemon of volume " + volume.name() + " " + problem;
     }
 
-    /** The FUSE daemon does not answer while a request waits for the core daemon. Killing it would fail that request. */
+    /**
+     * The unresponsive daemon, if any. The FUSE daemon does not count while it waits for the core daemon, because
+     * killing it would fail the pending request.
+     */
     private Optional<StorageDaemon> silentDaemon(Symptom symptom) {
         if (isSilent(side.coreDaemon)) {
             return Optional.of(side.coreDaemon);
@@ -273,7 +278,7 @@ final class QemuHealth implements VolumeHealth {
         }
     }
 
-    /** The front end goes first. No write is acknowledged after that, so the state of the mirror is final. */
+    /** Stops the front end first. No write is acknowledged after that, so the state of the mirror is final. */
     @Override
     public boolean cutOff(Call call) throws HostException {
         side.front.abort(call);
@@ -303,7 +308,7 @@ final class QemuHealth implements VolumeHealth {
         }
     }
 
-    /** See {@link OtherCopies#peerComplete}. A running or cleanly stopped mirror says so by its state. */
+    /** See {@link OtherCopies#peerComplete}. A running or cleanly stopped mirror already shows this in its state. */
     static boolean isPeerComplete(QemuVolume side, MirrorRecord record, MirrorState state) {
         if (record.role() == Role.IDLE && record.sync() == Sync.CLEAN) {
             return state.sync() == Sync.FAILED;

@@ -270,7 +270,7 @@ final class QemuVolume {
         }
     }
 
-    /** May be called on any thread. */
+    /** Whether writes are waiting for the replica. May be called on any thread. */
     boolean waitsForReplica() {
         return waitsForReplica;
     }
@@ -396,7 +396,10 @@ final class QemuVolume {
         }
     }
 
-    /** The vote makes it safe to give up on a replica before the connection times out. */
+    /**
+     * Whether the replica has left data unanswered for longer than {@link Timings#SUSPICION}. The vote makes it safe to
+     * give up on a replica before the connection times out.
+     */
     private boolean isUnanswered() {
         Duration silence = Optional.ofNullable(link)
                 .map(Link::tcp)
@@ -410,7 +413,7 @@ final class QemuVolume {
         return left.isNegative();
     }
 
-    /** Requests on a connection that is still established would wait for its timeout, so it is shut down first. */
+    /** Ends the link. The connection is shut down first, because its requests would otherwise wait for its timeout. */
     void endLink(Call call) throws HostException {
         if (link != null && vote.isLost()) {
             try {

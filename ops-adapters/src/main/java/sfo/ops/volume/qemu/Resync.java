@@ -25,7 +25,7 @@ final class Resync {
     /** The bitmap of what is still to be copied. Each round clears it, so it is of no use after a failure. */
     static final String DIFFERENT = "different";
 
-    /** Large disks take days. */
+    /** The time limit of a resync. Large disks take days. */
     private static final Duration LIMIT = Duration.ofDays(30);
 
     /**
@@ -153,7 +153,10 @@ final class Resync {
         });
     }
 
-    /** Each round adds to the progress of the earlier ones, so that the copied amount never falls. */
+    /**
+     * Runs one round of copying. Each round adds to the progress of the earlier ones, so that the copied amount never
+     * falls.
+     */
     private void copyDirty(boolean limited, Call call) throws HostException {
         ResyncProgress before = progress;
         long done = before.doneBytes();

@@ -123,7 +123,10 @@ final class Secondary {
         }
     }
 
-    /** An asynchronous primary is always ahead of its replica, unless its mirror stopped cleanly. */
+    /**
+     * Whether this side may have writes that its peer lacks. An asynchronous primary is always ahead of its replica,
+     * unless its mirror stopped cleanly.
+     */
     private static boolean hasDivergedWrites(MirrorRecord record) {
         boolean ahead = record.volume().mirrorsAsynchronously()
                 && (record.role() == Role.PRIMARY || record.sync() == Sync.LOST);

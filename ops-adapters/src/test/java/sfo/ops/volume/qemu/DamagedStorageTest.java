@@ -98,7 +98,7 @@ class DamagedStorageTest extends Sandbox {
         return new FileSystemCheck(exec, (group, v) -> pair.a.mirror.disk(group, v.name()), pair.a.runtime);
     }
 
-    /** The file "letter" exists only in the log. */
+    /** Creates a volume on which the file "letter" exists only in the file system's log. */
     private Volume withDirtyLog(FileSystem type) throws Exception {
         Volume volume = formatted(type);
         onDisk("mount --mkdir $0 $1; echo flushed >$1/letter; sync $1/letter; xfs_io -x -c shutdown $1; umount $1");

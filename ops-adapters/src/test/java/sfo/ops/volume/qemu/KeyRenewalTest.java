@@ -83,7 +83,7 @@ class KeyRenewalTest extends Sandbox {
         assertReplicaIsEqual();
     }
 
-    /** The lock keeps the daemon from reading half of the new files. */
+    /** Renews the keys with the volume locked, so that the daemon cannot read a mix of old and new files. */
     private void renew(MirrorPair.Appliance appliance, String name) throws Exception {
         appliance.mirror.with(GROUP, "v1", side -> pair.authority.keys(name));
     }

@@ -16,10 +16,13 @@ import sfo.testing.HostTest;
 class MirrorFlushesTest extends Sandbox {
     private static final int WRITES = 100;
 
-    /** For the file's creation, periodic journal commits and the initialisation of inode tables. */
+    /**
+     * The extra flushes allowed for the file's creation, periodic journal commits and the initialisation of inode
+     * tables.
+     */
     private static final int SLACK = WRITES / 2;
 
-    /** A smaller ext4 has blocks of 1 KiB. */
+    /** The volume's size. A smaller ext4 has blocks of 1 KiB. */
     private static final long BYTES = 512L << 20;
 
     private final MirrorPair pair = new MirrorPair(this);

@@ -54,7 +54,7 @@ public final class MirrorPair {
     /** The size of an ext4 volume, unless a test needs more. */
     static final long SMALL = 64L << 20;
 
-    /** XFS needs 300 MiB. */
+    /** A volume size that suits XFS, which needs 300 MiB. */
     static final long LARGE = 320L << 20;
 
     public final Appliance a;
@@ -166,7 +166,7 @@ public final class MirrorPair {
         from.connect(volume, claim, target, false, to.asReplica(volume, claim, target, () -> {}));
     }
 
-    /** Its methods call the mirror inside the appliance's network namespace. */
+    /** One appliance. Its methods call the mirror inside its network namespace. */
     public final class Appliance {
         final String name;
         final String address;
@@ -348,7 +348,7 @@ public final class MirrorPair {
             }
         }
 
-        /** The backing's lock and watcher survive this. */
+        /** Kills the storage daemons, but not the backing's lock and watcher. */
         void killDaemons(Volume volume) {
             QemuVolume side = mirror.side(GROUP, volume.name());
             List<StorageDaemon> daemons = List.of(side.front.daemon, side.coreDaemon);

@@ -170,7 +170,9 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
         return OBJECT;
     }
 
-    /** QEMU 10.2 leaves the parameters to GnuTLS, and deprecates the file. */
+    /**
+     * Whether QEMU needs a file of Diffie-Hellman parameters. QEMU 10.2 leaves them to GnuTLS, and deprecates the file.
+     */
     static boolean needsDhParameters(JsonNode version) {
         int major = version.at("/qemu/major").asInt();
         return major < 10 || (major == 10 && version.at("/qemu/minor").asInt() < 2);

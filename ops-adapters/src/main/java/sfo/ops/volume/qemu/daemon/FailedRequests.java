@@ -25,17 +25,22 @@ import sfo.ops.volume.disk.BlockErrorLog;
  * those of a client that is another QEMU. The kernel logs those of its own NBD client, and of most disks.
  */
 public final class FailedRequests {
-    /** The name of the event differs between versions of QEMU. */
+    /** The trace events for error replies. It is a pattern because their names differ between versions of QEMU. */
     public static final String TRACE = "nbd_co_send_*_error";
 
     private static final Pattern WRITE =
             Pattern.compile("nbd_co_send_\\w+_error .*error = (\\d+) .*'(?:writing to file|flush) failed'");
-    /** A snapshot that was given up denies reads, whatever the state of the disk. */
+    /**
+     * Matches a failed read. "Permission denied" is excluded, because an abandoned snapshot reports it even on a
+     * healthy disk.
+     */
     private static final Pattern READ = Pattern.compile("reading from file failed: (?!Permission denied)(.+)\n");
-    /** The kernel cannot log an error that the {@link ErrorHold} keeps from it. */
+    /** Matches an error that {@link ErrorHold} is holding, which the kernel never sees and so cannot log. */
     private static final Pattern HELD = Pattern.compile("holding error (\\d+) of a (read|write)\n");
 
-    /** NBD sends EINVAL for any error that it has no number for, such as a medium error. */
+    /**
+     * The descriptions of NBD errors. NBD sends EINVAL for any error that it has no number for, such as a medium error.
+     */
     private static final Map<String, String> CAUSES =
             Map.of("1", "not permitted", "5", "I/O error", "22", "device error", "28", "no space left");
 
@@ -56,7 +61,10 @@ public final class FailedRequests {
         this.log = log;
     }
 
-    /** Every job reads the local disk and writes to the replica. */
+    /**
+     * Records a job's read error. Write errors are ignored, because every job reads the local disk and writes to the
+     * replica.
+     */
     public void onEvent(JsonNode event) {
         if (event.path("event").asText().equals("BLOCK_JOB_ERROR")
                 && event.at("/data/operation").asText().equals("read")) {
@@ -118,7 +126,10 @@ public final class FailedRequests {
         });
     }
 
-    /** Empties a log that has errors, so that they neither fill the run directory nor count again for the next agent. */
+    /**
+     * Reads the daemon's new output. Empties a log that has errors, so that they neither fill the run directory nor
+     * count again for the next agent.
+     */
     private String readOutput() throws HostException {
         try (FileChannel file = FileChannel.open(log, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             position = file.size() < position ? 0 : position;

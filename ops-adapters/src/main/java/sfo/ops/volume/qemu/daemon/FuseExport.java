@@ -18,7 +18,7 @@ public final class FuseExport {
         this.exec = exec;
     }
 
-    /** Empty also if QEMU is not installed, which is reported separately. */
+    /** Reports a missing FUSE export. Empty if QEMU is not installed at all, which is reported separately. */
     public Optional<Lack> lack() {
         long modified = Exec.find(StorageDaemon.TOOL)
                 .map(tool -> tool.toFile().lastModified())

@@ -52,7 +52,10 @@ public final class StorageDaemon {
      */
     private static final Map<String, MappedByteBuffer> LOCKED_CODE = new ConcurrentHashMap<>();
 
-    /** By default, malloc maps and unmaps the buffer of every large request, and each of its pages then faults. */
+    /**
+     * The environment variables that make malloc reuse large buffers. By default, malloc maps and unmaps the buffer of
+     * every large request, and each of its pages then faults.
+     */
     private static final Map<String, String> MALLOC = Map.of(
             "MALLOC_MMAP_THRESHOLD_", String.valueOf(32 << 20), "MALLOC_TRIM_THRESHOLD_", String.valueOf(64 << 20));
 

@@ -13,7 +13,7 @@ public final class RetryPause {
     private long lastFailure;
     private boolean failed;
 
-    /** The first failure is retried at once. The pause then doubles from one second. */
+    /** Records a failed resync. The first failure is retried at once. The pause then doubles from one second. */
     public void onFailure(long now) {
         if (failed) {
             pause = Math.min(LONGEST.toNanos(), Math.max(Duration.ofSeconds(1).toNanos(), 2 * pause));

@@ -72,7 +72,7 @@ public final class VoteHold {
         }
     }
 
-    /** The agent has blocked the link, so it need not time out. May be called without the lock. */
+    /** Records that the agent has blocked the link, so it need not time out. May be called without the lock. */
     public void onCut() {
         cut = true;
     }
@@ -109,7 +109,10 @@ public final class VoteHold {
         released.signalAll();
     }
 
-    /** Call before the primary continues without its replica on purpose. Unlocks the volume while it waits. */
+    /**
+     * Waits until the writes are released. Call before the primary continues without its replica on purpose. Unlocks
+     * the volume while it waits.
+     */
     public void awaitRelease() throws HostException {
         if (!isHeld()) {
             return;
