@@ -260,7 +260,10 @@ final class Reservations {
         need(device, registering(device, was, is, call));
     }
 
-    /** Always sets APTPL, because the last registration decides whether all of them survive a power loss. */
+    /**
+     * Replaces this host's registered key. Always sets APTPL, because the last registration decides whether all of them
+     * survive a power loss.
+     */
     private Output registering(Path device, ReservationKey was, String is, Call call) throws HostException {
         return run(device, call, "--out", "--register", "--param-aptpl", "--param-rk=" + was, "--param-sark=" + is);
     }

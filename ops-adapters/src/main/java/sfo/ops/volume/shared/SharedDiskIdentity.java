@@ -27,7 +27,7 @@ import sfo.protocol.model.Volume;
  */
 final class SharedDiskIdentity {
     private static final Pattern LINK = Pattern.compile("[^@]*@([^@\\s]+)@([^@\\s]*)");
-    /** Only globally unique designators. Multipath prefixes NAA with 3 and EUI with 2, as scsi_id does. */
+    /** Matches only globally unique designators. Multipath prefixes NAA with 3 and EUI with 2, as scsi_id does. */
     private static final Pattern WWID = Pattern.compile("(?:naa\\.|eui\\.|mpath-(?:[23]|eui\\.))(\\p{XDigit}+)");
 
     private final Exec exec;
@@ -121,7 +121,7 @@ final class SharedDiskIdentity {
         }
     }
 
-    /** Uses stored facts only, because a LUN has no device between sessions. */
+    /** The problems with the disk's identity. Uses stored facts only, because a LUN has no device between sessions. */
     List<Reason> findings(MirrorRecord record) throws HostException {
         Optional<Id> recorded = file.read();
         if (recorded.isEmpty() && record.sync() == Sync.NEW) {
@@ -157,7 +157,10 @@ final class SharedDiskIdentity {
                 .orElse("");
     }
 
-    /** The kernel omits the attribute, or fails the read, for a device without an identifier. */
+    /**
+     * Reads a sysfs attribute. Empty for a device without an identifier, for which the kernel omits the attribute or
+     * fails the read.
+     */
     private static String attribute(Path file) {
         try {
             return Files.readString(file).strip();

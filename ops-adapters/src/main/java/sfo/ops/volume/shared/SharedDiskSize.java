@@ -10,7 +10,10 @@ import sfo.protocol.model.Volume;
 public final class SharedDiskSize {
     private SharedDiskSize() {}
 
-    /** A standby is not logged in to a LUN, and learns its size at the next login. */
+    /**
+     * Throws if the disk is too small. Skips a LUN on a standby, which has no session and learns the size at its next
+     * login.
+     */
     public static void check(Volume volume) throws HostException {
         Path device = SharedDisk.device(volume);
         if (volume.isLun() && !Files.exists(device)) {

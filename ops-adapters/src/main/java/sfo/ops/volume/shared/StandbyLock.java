@@ -19,7 +19,7 @@ final class StandbyLock {
         lock = new DeviceLock(exec, record.sibling("lock"));
     }
 
-    /** Call only for a disk that is identified as the volume's. Returns why it could not be locked. */
+    /** Locks the disk. Call only for a disk that is identified as the volume's. Returns why it could not be locked. */
     Optional<String> acquire(Volume volume, Call call) {
         Path device = SharedDisk.device(volume);
         // A standby has no session to a LUN. Members that share a loop device share a kernel, which locks it for the

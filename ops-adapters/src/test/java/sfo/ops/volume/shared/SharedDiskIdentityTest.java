@@ -147,7 +147,7 @@ class SharedDiskIdentityTest {
         wwid("b", "naa.600b");
         assertRefusedOnB("expected WWID 600a");
 
-        Files.writeString(folder.resolve("b/g1/disk.disk-id"), OURS); // as the hint does
+        Files.writeString(folder.resolve("b/g1/disk.disk-id"), OURS); // Follows the error's hint.
         assertThat(state("b").sync()).isEqualTo(Sync.REPLICATING);
         assertThat(findings()).extracting(Reason::code).containsExactly("DISK-IS-COPY");
     }
