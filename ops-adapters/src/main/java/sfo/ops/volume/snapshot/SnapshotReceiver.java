@@ -135,8 +135,8 @@ final class SnapshotReceiver implements AutoCloseable {
     }
 
     /**
-     * After a local failure, discards the partial snapshot, which may have filled the pool. After a broken connection,
-     * keeps the resume state.
+     * Receives one snapshot. After a local failure, discards the partial snapshot, which may have filled the pool.
+     * After a broken connection, keeps the resume state.
      */
     private void receive(SnapshotLink from, String name) throws IOException, HostException {
         volume.removeUnfinished(call());

@@ -28,7 +28,7 @@ abstract class SnapshotStore {
     static final String UNFINISHED = SubvolumeTree.UNFINISHED;
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotStore.class);
-    /** Several snapshots are kept, so that a common one remains if the peer lacks the newest. */
+    /** The number of snapshots to keep, so that a common one remains if the peer lacks the newest. */
     private static final int KEPT = 3;
 
     private static final Pattern NAME = Pattern.compile("(\\d{8})-[0-9a-f]+");
@@ -130,7 +130,7 @@ abstract class SnapshotStore {
 
     abstract void snapshot(String name, Call call) throws HostException;
 
-    /** The new name and the snapshot's data are durable on return. */
+    /** Renames a snapshot. The new name and the snapshot's data are durable on return. */
     abstract void rename(String name, String next, Call call) throws HostException;
 
     abstract void delete(String name, Call call) throws HostException;

@@ -341,7 +341,7 @@ final class Subvolume extends SnapshotStore {
         return exec.stream(argv);
     }
 
-    /** btrfs takes the snapshot's name from the stream. */
+    /** Ignores {@code name}, because btrfs takes the snapshot's name from the stream. */
     @Override
     void receive(String name, Source stream, Call call) throws IOException, HostException {
         try (Streaming receive = exec.stream(List.of("btrfs", "receive", "-q", folder.toString()))) {

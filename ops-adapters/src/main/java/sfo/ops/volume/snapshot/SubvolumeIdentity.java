@@ -16,7 +16,7 @@ record SubvolumeIdentity(Path file) {
     /** Stored until the volume has a writable subvolume on this appliance. */
     static final String NONE = "none";
 
-    /** Empty for a volume that an earlier release created. */
+    /** The stored UUID; empty for a volume that an earlier release created. */
     Optional<String> read() throws HostException {
         try {
             return Files.exists(file) ? Optional.of(Files.readString(file).strip()) : Optional.empty();

@@ -251,7 +251,7 @@ final class SubvolumeVersions implements Versions {
         }
     }
 
-    /** Never creates the volume itself as a plain directory. */
+    /** Creates a directory, but never the volume itself, which must be a subvolume. */
     private void makeDirectory(Path directory) throws HostException {
         try {
             if (directory.startsWith(home)) {
@@ -264,7 +264,10 @@ final class SubvolumeVersions implements Versions {
         }
     }
 
-    /** A read-only subvolume cannot be renamed into another directory. */
+    /**
+     * Moves a version by copying and deleting it, because a read-only subvolume cannot be renamed into another
+     * directory.
+     */
     private void move(Path from, Path to, Call call) throws HostException {
         copy(from, to, call);
         exec.need(call, "btrfs", "subvolume", "delete", from.toString());

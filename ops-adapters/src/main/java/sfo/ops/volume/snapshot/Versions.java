@@ -34,7 +34,7 @@ interface Versions {
     /** The stream of replication snapshot {@code next}, after {@code previous} was sent. */
     Streaming sendAfter(String next, String common, String previous) throws HostException;
 
-    /** On a replica: the version exists afterwards only if all of it arrived. */
+    /** On a replica: receives a version, which exists afterwards only if all of it arrived. */
     void receive(String version, SnapshotStore.Source stream, Call call) throws IOException, HostException;
 
     /** On a replica: deletes the version. */
