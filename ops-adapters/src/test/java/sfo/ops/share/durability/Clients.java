@@ -54,7 +54,7 @@ final class Clients implements AutoCloseable {
         ISCSI_WRITE_SAME,
         ISCSI_UNMAP;
 
-        /** zfs-fuse has no extended attributes and cannot punch holes. */
+        /** Whether zfs-fuse supports this change. It has no extended attributes and cannot punch holes. */
         boolean worksOnZfsFuse() {
             return !List.of(SMB_ATTRIBUTE, SMB_ACL, SMB_STREAM, ISCSI_UNMAP).contains(this);
         }
@@ -142,7 +142,10 @@ final class Clients implements AutoCloseable {
         }
     }
 
-    /** DOS attributes and ACLs have Samba's own encoding, so the test compares them with the live file system. */
+    /**
+     * Changes a file's metadata over SMB. DOS attributes and ACLs have Samba's own encoding, so the test compares them
+     * with the live file system.
+     */
     private void smbMetadata(Change change, String file, String put, String text) throws Exception {
         node(file).keySet().removeAll(List.of("mode", "modified"));
         switch (change) {
@@ -243,7 +246,7 @@ final class Clients implements AutoCloseable {
         }
     }
 
-    /** With the cache mode "unsafe", QEMU never asks for a flush. */
+    /** Makes a change over iSCSI. With the cache mode "unsafe", QEMU never asks for a flush. */
     private void byIscsi(Change change) throws Exception {
         int offset = random.nextInt(16) << 16;
         int size = change == Change.ISCSI_WRITE_SAME ? (5 << 20) + 512 * random.nextInt(100) : 1 << 16;
@@ -316,7 +319,7 @@ final class Clients implements AutoCloseable {
         return content.equals(Tree.DIRECTORY);
     }
 
-    /** Empty files are left out, because truncating or copying them would show nothing. */
+    /** Whether this is a non-empty regular file. Truncating or copying an empty one would show nothing. */
     private static boolean isFile(String content) {
         return !content.isEmpty() && !content.startsWith("(");
     }

@@ -49,7 +49,7 @@ final class Tree {
         return properties;
     }
 
-    /** Empty on a file system without extended attributes. */
+    /** The file's extended attributes; empty if its file system has none. */
     private static Map<String, String> extendedAttributes(Path path) {
         NativeLibrary libc = NativeLibrary.getInstance("c");
         byte[] buffer = new byte[4096];
