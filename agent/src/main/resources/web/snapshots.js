@@ -8,7 +8,8 @@ import { icon } from './icons.js';
 import { pagedList, table } from './list.js';
 import { badge, card, empty, muted, note } from './widgets.js';
 
-/** @typedef {{ name: string, kind: string, volume: string, path: string, destination: string, schedule: string, enabled: boolean }} Service */
+/** @typedef {{ name: string, kind: string, volume: string, path: string, destination: string, schedule: string, enabled: boolean,
+ *   since: string }} Service */
 /** @typedef {{ service: Service, state: string, runs: { outcome: string, text: string }[], lastSuccess?: string, overdueAt?: string }} View */
 /** @typedef {Service & { group: string, view?: View, current: boolean }} Job */
 /** @typedef {{ group: string, volume: string, name: string, takenAt: string, origin: string, service?: string,
@@ -100,14 +101,15 @@ function lastFailure(view) {
  * @param {Job} job
  * @param {number} now
  */
-function stateOf({ enabled, current, view }, now) {
+function stateOf({ enabled, since, current, view }, now) {
   if (!enabled) return { tone: 'neutral', label: 'Disabled' };
   if (!current || !view?.overdueAt) return { tone: 'neutral', label: 'Unknown' };
   if (now > Date.parse(view.overdueAt)) return { tone: 'critical', label: 'Overdue' };
   if (view.state === 'RUNNING') return { tone: 'busy', label: 'Running' };
   if (view.state !== 'WAITING') return { tone: 'warning', label: 'Suspended' };
   if (lastFailure(view)) return { tone: 'warning', label: 'Last run failed' };
-  return view.lastSuccess ? { tone: 'ok', label: 'On time' } : { tone: 'neutral', label: 'Not run yet' };
+  if (!view.lastSuccess) return { tone: 'neutral', label: 'Not run yet' };
+  return Date.parse(view.lastSuccess) < Date.parse(since) ? { tone: 'neutral', label: 'Rescheduled' } : { tone: 'ok', label: 'On time' };
 }
 
 /**
@@ -122,7 +124,7 @@ function snapshotsCard(snapshots, complete, now) {
     Snapshot: row => [h('strong', {}, row.name), note(`${row.group}/${row.volume}`)],
     Taken: row => age(row.takenAt, now),
     By: row => (row.service ? `Service ${row.service}` : ORIGINS[row.origin] ?? 'An auto-service'),
-    Stored: row => [row.appliance ? `Only on ${row.appliance}` : 'With the volume', note(row.mountedAt && `Mounted at ${row.mountedAt}`)],
+    Stored: row => [row.appliance ? `Image on ${row.appliance}` : 'With the volume', note(row.mountedAt && `Mounted at ${row.mountedAt}`)],
   };
   return card('Snapshots', null, pagedList({
     noun: 'snapshots',

@@ -256,7 +256,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
                         Optional.empty(),
                         ServiceRun.Outcome.RUNNING,
                         "",
-                        k.service().destination()));
+                        ServiceRun.taskOf(k.service())));
         known.put(key, Known.of(k.service(), begun, true));
         var unused = runner.run(group, k.service(), begun)
                 .thenAccept(end -> self.tell(new Ended(key, k.service(), end.history(), end.taken())));

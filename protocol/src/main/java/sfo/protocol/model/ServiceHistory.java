@@ -37,7 +37,7 @@ public record ServiceHistory(List<ServiceRun> runs) {
     /** Replaces the newest run with its result. */
     public ServiceHistory endedBy(ServiceRun newest) {
         return new ServiceHistory(runs.subList(1, runs.size()))
-                .and(newest.withDestination(runs.get(0).destination()));
+                .and(newest.withTask(runs.get(0).task()));
     }
 
     /** Marks an unfinished newest run as interrupted. Call it only when no run is in progress here. */

@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param appliance the appliance that ran it
  * @param ended empty while it runs, or if its end was never recorded
  * @param text a summary of the result or the error
- * @param destination where it wrote to; empty if the service has no destination, or an older agent recorded the run
+ * @param task what the service was defined to do, from {@link #taskOf}; empty if an older agent recorded the run
  */
 public record ServiceRun(
         String appliance,
@@ -19,16 +19,21 @@ public record ServiceRun(
         Optional<Instant> ended,
         Outcome outcome,
         String text,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) String destination) {
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) String task) {
     public ServiceRun {
-        destination = Objects.requireNonNullElse(destination, "");
+        task = Objects.requireNonNullElse(task, "");
     }
 
     public ServiceRun(String appliance, Instant started, Optional<Instant> ended, Outcome outcome, String text) {
         this(appliance, started, ended, outcome, text, "");
     }
 
-    ServiceRun withDestination(String other) {
+    /** Distinguishes services that had the same name, and so share a history. */
+    public static String taskOf(AutoService service) {
+        return (service.kind() + " /" + service.path() + " " + service.destination()).strip();
+    }
+
+    ServiceRun withTask(String other) {
         return new ServiceRun(appliance, started, ended, outcome, text, other);
     }
 

@@ -34,10 +34,10 @@ public final class OverdueRules {
     /** Adds the last success and the deadline to the view of a service whose group is served here. */
     public static ServiceView withDeadline(ServiceView view, Instant now) {
         AutoService service = view.service();
-        // A service that is created again inherits the history of its name, possibly with another destination.
+        // A service that is created again inherits the history of its name, possibly for another task.
         Optional<ServiceRun> success = view.runs().stream()
                 .filter(run -> run.outcome() == ServiceRun.Outcome.DONE)
-                .filter(run -> run.destination().isEmpty() || run.destination().equals(service.destination()))
+                .filter(run -> run.task().isEmpty() || run.task().equals(ServiceRun.taskOf(service)))
                 .findFirst();
         boolean watched = service.enabled()
                 && (service.kind() == AutoService.Kind.SNAP || service.kind() == AutoService.Kind.SYNC);
@@ -58,10 +58,11 @@ public final class OverdueRules {
                 .orElse(Duration.ZERO);
         return Timetable.due(service.schedule(), zone, service.since(), success.flatMap(ServiceRun::ended), now)
                 .map(due -> due.plus(Timetable.next(service.schedule(), zone, due)
-                        .map(next -> Duration.between(due, next).dividedBy(2).plus(took.multipliedBy(2)))
-                        .map(grace -> grace.compareTo(MIN_GRACE) < 0 ? MIN_GRACE : grace)
-                        .filter(grace -> grace.compareTo(MAX_GRACE) < 0)
-                        .orElse(MAX_GRACE)));
+                                .map(next -> Duration.between(due, next).dividedBy(2))
+                                .map(grace -> grace.compareTo(MIN_GRACE) < 0 ? MIN_GRACE : grace)
+                                .filter(grace -> grace.compareTo(MAX_GRACE) < 0)
+                                .orElse(MAX_GRACE))
+                        .plus(took.multipliedBy(2)));
     }
 
     /** A service whose time zone is unknown here never runs, and must still become overdue. */
@@ -105,7 +106,9 @@ public final class OverdueRules {
                 .map(running -> new Overdue(
                         summary,
                         last + " Service " + running
-                                + " is still running on the volume. If it hangs, disable and enable it.",
+                                + " is still running on the volume. A first copy, or a wait for a restore, can take long."
+                                + " If it hangs, disable and enable it, then start " + service.name()
+                                + " with sfo auto run.",
                         "sfo auto show " + group + " " + running))
                 .orElseGet(() ->
                         new Overdue(summary, last + lastError(view), "sfo auto run " + group + " " + service.name())));
@@ -115,7 +118,7 @@ public final class OverdueRules {
         return view.runs().stream()
                 .findFirst()
                 .filter(run -> run.outcome() != ServiceRun.Outcome.DONE)
-                .map(run -> " The last run did not succeed: " + run.text())
+                .map(run -> " First see why the last run did not succeed: " + run.text())
                 .orElse("");
     }
 }

@@ -25,6 +25,8 @@ import sfo.protocol.model.Volume;
 public record SnapshotCosts(GroupDefinition group, AutoService service) {
     /** Beyond this many scheduled runs, their number is extrapolated. */
     private static final int RUNS_COUNTED = 2_000;
+    /** A clone costs what changes after it, which is not known in advance. The warning states this assumption. */
+    private static final int ASSUMED_CHANGE_PERCENT = 2;
 
     private Volume volume() {
         return group.volume(service.volume()).orElseThrow();
@@ -96,6 +98,9 @@ public record SnapshotCosts(GroupDefinition group, AutoService service) {
         return Optional.of(ReasonCode.AUTO_RETENTION_TOO_LARGE.warns(
                 (space.freeBytes() < size ? "no snapshot can be taken on " : "the retention may not fit on ") + member
                         + ": keeping " + kept(service) + " and taking the next needs up to " + format((long) needed)
+                        + (space.clones()
+                                ? " if " + ASSUMED_CHANGE_PERCENT + "% of the volume changes between snapshots"
+                                : "")
                         + (ofOthers > 0 ? ", including the group's other snapshot services" : "") + ", but "
                         + format(space.freeBytes()) + " is available in " + space.directory(),
                 "free up space there, "
@@ -112,14 +117,14 @@ public record SnapshotCosts(GroupDefinition group, AutoService service) {
     }
 
     /**
-     * The bytes that the service's full copies will add, as a double because the product can overflow. Copies include
+     * The bytes that the service's images will add, as a double because the product can overflow. Copies include
      * the blocks of deleted files, so they approach the volume's size however little of it is in use.
      */
     private double growth(AutoService of, ImageSpace space) {
-        return space.clones()
-                ? 0
-                : (double) Math.max(0, kept(of) - stored(of, space))
-                        * group.volume(of.volume()).orElseThrow().bytes();
+        double images = Math.max(0, kept(of) - stored(of, space));
+        return images
+                * (space.clones() ? ASSUMED_CHANGE_PERCENT / 100.0 : 1)
+                * group.volume(of.volume()).orElseThrow().bytes();
     }
 
     private static int stored(AutoService of, ImageSpace space) {

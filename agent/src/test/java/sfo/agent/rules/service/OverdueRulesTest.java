@@ -47,7 +47,7 @@ class OverdueRulesTest {
 
     private void begin(int start) {
         history = history.and(
-                new ServiceRun("a", minute(start), Optional.empty(), Outcome.RUNNING, "", service.destination()));
+                new ServiceRun("a", minute(start), Optional.empty(), Outcome.RUNNING, "", ServiceRun.taskOf(service)));
     }
 
     private void run(int start, int end, Outcome outcome) {
@@ -100,6 +100,8 @@ class OverdueRulesTest {
     void aCopyMayAlwaysTakeLongerThanItsInterval() {
         run(60, 250, Outcome.DONE);
         assertThat(deadline()).contains(minute(300 + 30 + 2 * 190));
+        run(300, 1690, Outcome.DONE);
+        assertThat(deadline()).contains(minute(1740 + 30 + 2 * 1390));
     }
 
     @Test
@@ -118,8 +120,10 @@ class OverdueRulesTest {
     }
 
     @Test
-    void aCopyAtAnEarlierDestinationDoesNotCount() {
+    void runsOfAnEarlierServiceOfTheSameNameDoNotCount() {
         run(60, 60, Outcome.DONE);
+        service = Sample.scrub("offsite", "tank", "@hourly", CREATED);
+        run(70, 70, Outcome.DONE);
         service = sync("@hourly", "UTC", "/other");
         assertThat(view(ServiceState.WAITING).lastSuccess()).isEmpty();
     }

@@ -66,9 +66,10 @@ class SnapshotCostsTest {
     }
 
     @Test
-    void clonesNeedRoomForOneCopy() {
-        assertThat(warnings(space(1, true), KEEP_FIVE)).isEmpty();
-        assertThat(warnings(space(0, true), KEEP_FIVE)).hasSize(1);
+    void clonesNeedRoomForOneCopyAndTheirChanges() {
+        assertThat(warnings(space(2, true), KEEP_FIVE)).isEmpty();
+        assertThat(warnings(space(1, true), KEEP_FIVE)).hasSize(1);
+        assertThat(warnings(space(2, true), snap("many", "@daily", 100, 0))).hasSize(1);
     }
 
     @Test
