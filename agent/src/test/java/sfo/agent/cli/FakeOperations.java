@@ -596,7 +596,7 @@ public final class FakeOperations
 
     @Override
     public SnapshotOperations snapshots() {
-        throw new UnsupportedOperationException("SnapshotCommandsIT runs these commands on agents");
+        return new FakeSnapshots();
     }
 
     @Override

@@ -15,6 +15,9 @@ import sfo.protocol.model.SnapshotName;
  * record is on the volume, so that replication needs no group definition.
  */
 public final class SnapServices {
+    /** A file on the volume that is rewritten when an operator takes or destroys a snapshot. */
+    public static final String CHANGED = ".sfo/snapshots-changed";
+
     private static final Pattern NAME = Pattern.compile("([a-z0-9][a-z0-9_.-]*)-\\d{4}-\\d\\d-\\d\\dT\\d{6}\\.\\d{3}Z");
 
     private SnapServices() {}

@@ -1,6 +1,7 @@
 package sfo.ops.snapshot;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,6 +9,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.autoservice.Place;
@@ -185,6 +187,23 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
             Tree.delete(Files.move(doomed.resolveSibling(id), doomed), cancellation);
         } else {
             store().remove(id, call);
+            noteChange();
+        }
+    }
+
+    /** Replication by snapshots sends nothing while the volume's files are unchanged. A full volume only delays it. */
+    void noteChange() throws HostException {
+        if (!hasImages()) {
+            try {
+                place.write(
+                        group,
+                        volume,
+                        SnapServices.CHANGED,
+                        Instant.now().toString().getBytes(StandardCharsets.UTF_8));
+            } catch (HostException e) {
+                LoggerFactory.getLogger(Catalog.class)
+                        .warn("The standby may learn late of a change to the snapshots: {}", e.getMessage());
+            }
         }
     }
 }

@@ -88,9 +88,10 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     }
 
     private void cleanUp(Catalog catalog, Call call) throws IOException, HostException {
-        if (!clean.contains(catalog)
-                && catalog.isServed()
-                && place.anySnapshots(catalog.group(), catalog.volume()).isPresent()) {
+        if (clean.contains(catalog) || !catalog.isServed()) {
+            return;
+        }
+        if (place.anySnapshots(catalog.group(), catalog.volume()).isPresent()) {
             if (Files.exists(catalog.point(RestoreSteps.LIVE))) {
                 exec.endOrphans(call.tag(), call);
                 RestoreSteps.removeViews(catalog, call);
@@ -212,6 +213,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
                 throw Invalid.exists("snapshot", name, "a name that is not in use");
             }
             catalog.store().take(id, call);
+            catalog.noteChange();
             return id;
         });
     }

@@ -5,6 +5,7 @@ import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -83,8 +84,17 @@ record RestoreSaga(
                     state.request().by().user(),
                     state.stage(),
                     state.error());
-            serveAgain(state);
-            return answer(state);
+            Answer outcome = answer(state);
+            try {
+                serveAgain(state);
+                return outcome;
+            } catch (HostException e) {
+                return new Answer(
+                        ExitCode.NEEDS_ATTENTION,
+                        "not everything is served again: " + e.getMessage() + ". " + outcome.text(),
+                        List.of(),
+                        outcome.body());
+            }
         } catch (IOException | HostException e) {
             LOG.warn("The restore of {} was interrupted: {}", state.subject(), e.toString());
             return Answer.of(
@@ -96,6 +106,9 @@ record RestoreSaga(
     }
 
     void abandon(RestoreState state) throws IOException, HostException {
+        if (state.afterFailure() == RestoreState.Stage.DISCARD) {
+            discard(state, steps(state.request(), detail -> {}));
+        }
         store(state.then(
                 RestoreState.Stage.ABANDONED,
                 new Views.StepView("abandon", Phase.STORAGE, "Abandon the restore", "done", 0, ""),
@@ -150,12 +163,7 @@ record RestoreSaga(
                 }
                 case PLACE -> steps.unstage(true);
                 case ROLL_BACK -> steps.replace(state.undo().orElseThrow());
-                case DISCARD -> {
-                    if (state.undo().isPresent()) {
-                        catalog.remove(state.undo().get(), cancellation, call);
-                    }
-                    steps.unstage(false);
-                }
+                case DISCARD -> discard(state, steps);
                 case DONE, UNDONE, ABANDONED -> throw new IllegalStateException("the restore has ended");
             }
             flush();
@@ -163,6 +171,13 @@ record RestoreSaga(
         } catch (IOException | DirectoryIteratorException e) {
             return e.toString();
         }
+    }
+
+    private void discard(RestoreState state, RestoreSteps steps) throws IOException, HostException {
+        if (state.undo().isPresent()) {
+            catalog.remove(state.undo().get(), cancellation, call);
+        }
+        steps.unstage(false);
     }
 
     private static String title(RestoreState state) {

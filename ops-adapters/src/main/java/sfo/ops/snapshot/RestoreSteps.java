@@ -2,6 +2,7 @@ package sfo.ops.snapshot;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashSet;
@@ -105,7 +106,11 @@ record RestoreSteps(
             return new SnapshotRestore.Preview(
                     changes.written(),
                     changes.deleted(),
-                    replaces ? catalog.log().concerned(request.resources(), request.to()) : List.of(),
+                    replaces
+                            ? catalog.log().concerned(request.resources(), request.to()).stream()
+                                    .filter(name -> !request.skipped().contains(name))
+                                    .toList()
+                            : List.of(),
                     kept,
                     replaces,
                     hasRoomToSave(changes, live, replaces));
@@ -303,6 +308,13 @@ record RestoreSteps(
                 }
             }
             Tree.delete(staging.root(), cancellation);
+            try (Stream<Path> others = Files.list(staging.root().resolveSibling(""))) {
+                if (others.findAny().isEmpty()) {
+                    Files.delete(staging.root().resolveSibling(""));
+                }
+            } catch (NoSuchFileException neverCreated) {
+                // Only a nested subvolume or dataset can lack the directory.
+            }
         } finally {
             removeViews(catalog, call);
         }

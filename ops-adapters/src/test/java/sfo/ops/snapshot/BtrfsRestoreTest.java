@@ -8,7 +8,7 @@ class BtrfsRestoreTest extends RestoreContract {
     @Override
     void mountVolume() throws Exception {
         requireBtrfs();
-        mountNew("tank", "btrfs", 256);
+        mountNew("tank", "btrfs", 2048);
     }
 
     @Test
@@ -30,5 +30,10 @@ class BtrfsRestoreTest extends RestoreContract {
         restore("/data");
         restore("/other");
         assertThat(onVolume("cat other/file data/docs/link")).isEqualTo("old\nold\n");
+    }
+
+    @Test
+    void doesNotReadUnchangedData() throws Exception {
+        assertUnchangedDataIsNotRead();
     }
 }

@@ -55,4 +55,22 @@ class ImageRestoreTest extends RestoreContract {
         assertThat(restore(anyway).undo()).isEmpty();
         assertThat(dump()).isEqualTo(then);
     }
+
+    @Test
+    void finishesARestoreThatVersion030Stored() throws Exception {
+        snapshot();
+        onVolume("echo new >data/docs/letter");
+        Files.writeString(root.resolve(".sfo/snapshot-restore.json"), """
+        {"id":"1","stage":"SAVE","error":"","started":"2026-12-31T19:22:18Z","updated":"2026-12-31T19:22:19Z",
+         "undo":"before-restore-1.restore-2026-12-31T192218.000Z",
+         "steps":[{"detail":"","id":"stop","millis":1,"phase":"STORAGE","state":"done","title":"Stop smb:s"}],
+         "plan":{"deleted":0,"kept":[],"replaces":true,"saves":true,"stops":["smb:s"],"written":1},
+         "request":{"group":"g","volume":"tank","snapshot":"monday.manual-1970-01-01T000000.000Z","path":"/data",
+          "to":"/data","resources":{"smb:s":"/data"},"lunBytes":{},"skipped":[],"units":[],"acceptLoss":false,
+          "claim":{"appliance":"b","generation":2,"id":"adbf1843-5136-3e11-a99a-fc5d38c9f483"},
+          "by":{"uid":0,"user":"root","reason":""}}}
+        """);
+        assertThat(resume()).isEqualTo(RestoreState.Stage.DONE);
+        assertThat(root.resolve("data/docs/letter")).hasContent("old");
+    }
 }

@@ -115,6 +115,7 @@ abstract class RestoreContract extends Sandbox {
                 RESOURCES,
                 Map.of("/luns/vm", lunBytes),
                 List.of(),
+                List.of(),
                 acceptLoss,
                 Claim.NONE,
                 new Requests.Operator(0, "root", ""));
@@ -184,7 +185,7 @@ abstract class RestoreContract extends Sandbox {
         onVolume("""
                 echo new >.sfo/claim; dd if=/dev/zero of=luns/vm bs=4k seek=99 count=1 conv=notrunc; cd data
                 touch -r deep/er/still/f time; echo new >deep/er/still/f; touch -r time deep/er/still/f
-                rm -r becomes-* '#x *' $'\\xff\\nname' link pipe sparse docs/two; mv moved renamed
+                rm -r becomes-* '#x *' $'\\xff\\nname' link pipe docs/two; yes | head -c 5M 1<>sparse; mv moved renamed
                 mkdir becomes-dir; echo new | tee -a becomes-file becomes-dir/f one shrinks $'\\xfe'; chown 5 docs
                 """);
         if (hasAttributes()) {
@@ -317,5 +318,35 @@ abstract class RestoreContract extends Sandbox {
         assertThat(bystander.isAlive()).isTrue();
         assertThat(point).doesNotExist();
         host.destroy("g", "tank", SNAPSHOT);
+    }
+
+    /** Restores the same small change among some data and among ten times as much, and prints the times. */
+    void assertUnchangedDataIsNotRead() throws Exception {
+        int base = Integer.getInteger("sfo.restore.mebibytes", 8);
+        for (int mebibytes : List.of(base, 10 * base)) {
+            onVolume("for d in $(seq " + mebibytes / 4
+                    + "); do mkdir -p other/$d; for f in {1..100}; do echo >other/$d/$f; done; done; yes | head -c "
+                    + mebibytes + "M >luns/vm; sync -f .");
+            String snapshot = new SnapshotName("size" + mebibytes, SnapshotView.MANUAL, Instant.now()).id();
+            host.create("g", "tank", snapshot);
+            String then = onVolume("cksum luns/vm");
+            for (String path : List.of("/luns/vm", "/luns/vm", "/")) {
+                onVolume(
+                        "echo new >data/docs/letter; dd if=/dev/urandom of=luns/vm bs=1M seek=3 count=1 conv=notrunc,fsync");
+                long before = bytesRead();
+                long began = System.nanoTime();
+                restore(request(snapshot, path, path, false));
+                System.out.printf(
+                        "%s: %s among %d MiB: %d ms%n",
+                        getClass().getSimpleName(), path, mebibytes, (System.nanoTime() - began) / 1_000_000);
+                assertThat(bytesRead() - before).isLessThan(32L << 20);
+                assertThat(onVolume("cksum luns/vm")).isEqualTo(then);
+            }
+        }
+    }
+
+    private static long bytesRead() throws IOException {
+        return Long.parseLong(
+                Files.readAllLines(Path.of("/proc/thread-self/io")).get(0).substring("rchar: ".length()));
     }
 }

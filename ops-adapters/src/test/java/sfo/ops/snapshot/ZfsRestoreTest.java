@@ -22,7 +22,7 @@ class ZfsRestoreTest extends RestoreContract {
                 "-O",
                 "atime=off",
                 "pool",
-                sparseFile(dir.resolve("pool.image"), 256L << 20));
+                sparseFile(dir.resolve("pool.image"), 2048L << 20));
     }
 
     /** zfs-fuse has no POSIX ACLs. */
@@ -40,5 +40,10 @@ class ZfsRestoreTest extends RestoreContract {
         onVolume("echo new | tee home/file later/file");
         assertThat(restore("/").changes().kept()).containsExactly("later");
         assertThat(onVolume("cat home/file later/file")).isEqualTo("old\nnew\n");
+    }
+
+    @Test
+    void doesNotReadUnchangedData() throws Exception {
+        assertUnchangedDataIsNotRead();
     }
 }

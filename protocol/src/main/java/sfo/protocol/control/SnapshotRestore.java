@@ -12,6 +12,7 @@ import sfo.protocol.model.Claim;
  * @param to equal to {@code path} for a restore in place
  * @param resources the paths of the volume's shares and LUNs, by resource name
  * @param lunBytes the sizes of the LUNs, by path
+ * @param skipped the resources that the operator has left out of service
  * @param acceptLoss whether to go ahead if there is no room to save what is replaced
  */
 public record SnapshotRestore(
@@ -22,6 +23,7 @@ public record SnapshotRestore(
         String to,
         Map<String, String> resources,
         Map<String, Long> lunBytes,
+        List<String> skipped,
         List<String> units,
         boolean acceptLoss,
         Claim claim,

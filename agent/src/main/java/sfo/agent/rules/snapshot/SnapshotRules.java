@@ -5,9 +5,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.readiness.Prerequisites;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.SnapshotRestore;
@@ -102,6 +104,7 @@ public final class SnapshotRules {
             Arguments typed,
             String mountPoint,
             Claim claim,
+            List<String> skipped,
             Requests.Operator by) {
         Map<String, String> resources =
                 new TreeMap<>(ResourceNames.paths(group.shares(), group.targets(), snapshot.volume()));
@@ -121,6 +124,9 @@ public final class SnapshotRules {
                     typed.to().get(),
                     "another path than the one to restore; to restore in place, leave out --to");
         }
+        GroupDefinition served = SkipRules.without(group, skipped);
+        Set<String> online = ResourceNames.paths(served.shares(), served.targets(), snapshot.volume())
+                .keySet();
         return new SnapshotRestore(
                 group.name(),
                 snapshot.volume(),
@@ -129,7 +135,10 @@ public final class SnapshotRules {
                 to,
                 resources,
                 lunBytes,
-                group.units(),
+                resources.keySet().stream()
+                        .filter(name -> !online.contains(name))
+                        .toList(),
+                served.units(),
                 typed.acceptLoss(),
                 claim,
                 by);

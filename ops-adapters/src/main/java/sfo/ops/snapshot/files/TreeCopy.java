@@ -91,6 +91,7 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
                 selection.target().root(),
                 "--hard-links",
                 "--sparse",
+                "--inplace",
                 "--size-only",
                 "--no-implied-dirs",
                 "--from0",
@@ -114,6 +115,11 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
                     SparseFile target = SparseFile.writing(to)) {
                 target.resize(Math.min(wanted.size(), found.size()));
                 if (!selection.clones() || !target.cloneFrom(source)) {
+                    if (!selection.luns().contains(change.path()) && source.dataBytes() < target.dataBytes() / 2) {
+                        // The holes were filled, and not every file system can punch them.
+                        target.resize(0);
+                        ranges = List.of(new Hints.Range(0, wanted.size()));
+                    }
                     target.resize(wanted.size());
                     for (Hints.Range range : ranges) {
                         target.patch(source, range.start(), range.end(), cancellation);
@@ -127,9 +133,10 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
     public void createParents(Tree source, Tree target, Path path) throws IOException, HostException {
         for (Path above : Tree.ancestors(path)) {
             if (!target.find(above).exists()) {
-                Files.createDirectory(target.at(above));
                 if (source.find(above).isDirectory()) {
                     copyAttributes(source.at(above), target.at(above));
+                } else {
+                    Files.createDirectory(target.at(above));
                 }
             }
         }

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.LoopDevice;
 import sfo.protocol.model.Volume;
 
 /** Mounts read-only views of snapshots. */
@@ -84,9 +85,18 @@ public final class SnapshotMounts {
         return children;
     }
 
-    /** An image was taken from a frozen file system, so its log need not be replayed. */
+    /** First replays the log of the image, which is not empty if its copy outlasted the freeze. */
     public void image(Path file, Volume.FileSystem type, Path point, Call call) throws HostException {
-        mount(file, "loop,norecovery," + (type == Volume.FileSystem.XFS ? "nouuid," : "") + READ_ONLY, point, call);
+        String options = (type == Volume.FileSystem.XFS ? "nouuid," : "") + READ_ONLY;
+        if (LoopDevices.over(Mounts.real(file)).isEmpty()) {
+            try (LoopDevice writable = LoopDevice.over(file)) {
+                mount(writable.path(), options, point, call);
+            } catch (IOException e) {
+                throw new HostException("cannot open " + file + ": " + e.getMessage(), e);
+            }
+            unmount(point, call);
+        }
+        mount(file, "loop,norecovery," + options, point, call);
     }
 
     private void mount(Path source, String options, Path point, Call call) throws HostException {

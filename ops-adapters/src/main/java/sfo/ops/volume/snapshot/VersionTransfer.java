@@ -1,6 +1,7 @@
 package sfo.ops.volume.snapshot;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -45,7 +46,8 @@ final class VersionTransfer {
             throws IOException, HostException {
         Versions versions = volume.versions();
         List<String> here = versions.names(call.get());
-        if (here.isEmpty()) {
+        // The replica must also learn that an operator has destroyed the last one.
+        if (here.isEmpty() && !Files.exists(volume.path().resolve(SnapServices.CHANGED))) {
             return Optional.empty();
         }
         to.say(SUPPORTED);

@@ -255,6 +255,7 @@ public final class LocalSnapshots implements SnapshotOperations {
                     arguments,
                     access.mountPoint(group, volume).toString(),
                     state.claim(),
+                    state.skipped(),
                     by);
             List<Reason> against = SnapshotRules.againstRestore(surveys(definition));
             if (!against.isEmpty()) {

@@ -1,0 +1,155 @@
+package sfo.it.scenario;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.client.StockClients;
+import sfo.it.cluster.host.HostStorage;
+import sfo.protocol.model.Engine;
+import sfo.testing.LongTest;
+
+/** {@code sfo snapshot} with real clients, on each kind of volume. */
+@LongTest
+@Execution(ExecutionMode.CONCURRENT)
+class SnapshotRestoreIT extends Scenario {
+    private static final String RESTORE = "snapshot restore demo/tank monday -y";
+
+    private StockClients clients() {
+        return StockClients.of(cluster);
+    }
+
+    private void write(Node active, int version) {
+        active.sh("printf " + version + " >" + TANK + "/data/file");
+        assertThat(clients().lunIo("vm", 1, "write -P " + version + " 1M 64k")).isTrue();
+    }
+
+    private void assertServed(int version) {
+        assertThat(clients().smbRead("s", "file")).isEqualTo("" + version);
+        assertThat(clients().nfsRead("n", "file")).isEqualTo("" + version);
+        assertThat(clients().lunIo("vm", 1, "read -P " + version + " 1M 64k")).isTrue();
+    }
+
+    private void snapshotAndDamage() {
+        a.sfo.must("target create demo vm --size 16M");
+        write(a, 1);
+        b.sfo.must("snapshot create demo/tank monday");
+        write(a, 2);
+    }
+
+    private void awaitOutcome(Node active, String state) {
+        until(
+                "the restore is " + state,
+                () -> active.sfo.history().findParents("operator").stream()
+                        .filter(saga -> saga.path("kind").asText().equals("snapshot-restore"))
+                        .limit(1)
+                        .anyMatch(saga -> saga.path("state").asText().equals(state)));
+        active.sfo.awaitState(active.equals(a) ? "NORMAL" : "FAILED_OVER");
+    }
+
+    private void pauseRestoreAfterCopy(Node active, String... options) {
+        active.failStep("restore-copy", "after hang-ms 600000");
+        var unused = active.sfo.begin(RESTORE, options);
+        until("the data is copied", () -> !active.hasStepFault("restore-copy"));
+    }
+
+    /** Leaves b active, with the damaged data. */
+    private void moveRestoreAndUndo() {
+        a.sfo.must("snapshot mount tank monday");
+        assertThat(a.sh("cd " + TANK + "@monday; cat data/file; setsid -f sleep 600 >/dev/null 2>&1 </dev/null"))
+                .isEqualTo("1");
+        a.sfo.whenReady("move demo --to b");
+        String undo = a.sfo.must(RESTORE).json().at("/body/undo").asText();
+        assertServed(1);
+        b.sfo.must(undo.substring("sfo ".length()), "-y");
+        assertServed(2);
+    }
+
+    @Test
+    void anImageRestoreSurvivesAKillAndIsRolledBackByASurvivorWithoutTheImage() {
+        serve(localServers().stepFaults().volume("--size 320M --fs xfs"));
+        snapshotAndDamage();
+        pauseRestoreAfterCopy(a, "--lun", "vm/1");
+        assertThat(clients().lunAnswers("vm", 1)).isFalse();
+        assertThat(clients().smbRead("s", "file")).isEqualTo("2");
+        a.killAgent();
+        a.start();
+        awaitOutcome(a, "DONE");
+        assertThat(clients().lunIo("vm", 1, "read -P 1 1M 64k")).isTrue();
+
+        write(a, 3);
+        b.sfo.awaitCheck();
+        pauseRestoreAfterCopy(a);
+        assertThat(clients().smbError("s", "ls")).isNotEmpty();
+        assertThat(clients().nfsRead("n", "file")).isNotEqualTo("1");
+        cluster.failOverTo(b);
+        awaitOutcome(b, "UNDONE");
+        assertServed(3);
+        b.sfo.refused("SNAPSHOTS-UNKNOWN", RESTORE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--size 256M --fs btrfs", "--size 256M --fs zfs"})
+    void theSurvivorFinishesARestore(String volume) {
+        serveWith(volume);
+        moveRestoreAndUndo();
+        a.sfo.awaitCheck();
+        b.sfo.must("snapshot mount tank monday");
+        pauseRestoreAfterCopy(b);
+        cluster.failOverTo(a);
+        awaitOutcome(a, "DONE");
+        assertServed(1);
+        a.sfo.must("snapshot destroy tank monday -y");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--btrfs /srv/pool/tank", "--zfs pool/tank"})
+    void snapshotReplicationCarriesSnapshotsAndRestores(String volume) {
+        serveWith(volume);
+        moveRestoreAndUndo();
+        b.sfo.must(RESTORE);
+        List<String> names = a.sfo.must("snapshot list").json().findValuesAsText("name");
+        assertThat(names).containsExactly("monday", "before-restore-1", "before-restore-2", "before-restore-3");
+        names.forEach(name -> b.sfo.must("snapshot destroy tank -y", name));
+        cluster.failBack(b);
+        assertServed(1);
+        assertThat(a.sfo.must("snapshot list").json()).isEmpty();
+    }
+
+    @Test
+    void onDrbdWithTheKernelsServers() {
+        serve(ownKernels().engine(Engine.DRBD).disks(128).withoutVolume());
+        a.sfo.must("group set demo --kernel nfs --kernel iscsi -y");
+        cluster.createVolumeAndShares("--size 120M");
+        cluster.awaitMirrors(a, b);
+        snapshotAndDamage();
+        moveRestoreAndUndo();
+    }
+
+    private void serveWith(String volume) {
+        boolean zfs = volume.contains("zfs");
+        create(localServers().stepFaults().withoutVolume().tools(zfs ? "zfs-fuse" : "btrfs"));
+        for (Node node : cluster.nodes()) {
+            node.boot();
+            if (zfs) {
+                HostStorage.startZfs(node);
+            }
+            if (volume.contains("pool/")) {
+                node.sh("disk=" + node.home() + "/pool.img; truncate -s 512M $disk; "
+                        + (zfs
+                                ? "zpool create -o cachefile=none -m /srv/pool pool $disk"
+                                : "mkfs.btrfs -q $disk; mount --mkdir -o loop $disk /srv/pool"));
+            }
+        }
+        cluster.serve();
+        cluster.createVolumeAndShares(volume);
+        cluster.awaitMirrors(a, b);
+        snapshotAndDamage();
+    }
+}
