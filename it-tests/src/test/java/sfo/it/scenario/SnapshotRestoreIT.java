@@ -50,7 +50,10 @@ class SnapshotRestoreIT extends Scenario {
                         .filter(saga -> saga.path("kind").asText().equals("snapshot-restore"))
                         .limit(1)
                         .anyMatch(saga -> saga.path("state").asText().equals(state)));
-        active.sfo.awaitState(active.equals(a) ? "NORMAL" : "FAILED_OVER");
+        active.sfo.await(
+                "everything is served",
+                status -> !status.codes().contains("RESOURCE-OFFLINE")
+                        && !status.codes().contains("NOT-SERVED"));
     }
 
     private void pauseRestoreAfterCopy(Node active, String... options) {
@@ -80,6 +83,7 @@ class SnapshotRestoreIT extends Scenario {
         assertThat(clients().smbRead("s", "file")).isEqualTo("2");
         a.killAgent();
         a.start();
+        a.sfo.awaitServing();
         awaitOutcome(a, "DONE");
         assertThat(clients().lunIo("vm", 1, "read -P 1 1M 64k")).isTrue();
 
@@ -125,7 +129,8 @@ class SnapshotRestoreIT extends Scenario {
     @Test
     void onDrbdWithTheKernelsServers() {
         serve(ownKernels().engine(Engine.DRBD).disks(128).withoutVolume());
-        a.sfo.must("group set demo --kernel nfs --kernel iscsi -y");
+        a.sfo.must("group set demo --kernel nfs -y");
+        a.sfo.must("group set demo --kernel iscsi -y");
         cluster.createVolumeAndShares("--size 120M");
         cluster.awaitMirrors(a, b);
         snapshotAndDamage();
@@ -149,6 +154,10 @@ class SnapshotRestoreIT extends Scenario {
         }
         cluster.serve();
         cluster.createVolumeAndShares(volume);
+        if (zfs) {
+            // zfs-fuse cannot allocate a LUN.
+            a.sh("cd " + TANK + "; mkdir luns; truncate -s 16M luns/vm-1");
+        }
         cluster.awaitMirrors(a, b);
         snapshotAndDamage();
     }

@@ -34,7 +34,7 @@ public record VolumeIdentity(UUID id, Instant created, List<String> inherited) {
         Durable.write(root.resolve(FILE), Json.bytes(new VolumeIdentity(UUID.randomUUID(), now, List.of())));
     }
 
-    static Optional<VolumeIdentity> read(Path root) throws HostException {
+    public static Optional<VolumeIdentity> read(Path root) throws HostException {
         Path file = root.resolve(FILE);
         try {
             return Optional.of(Json.read(Files.readString(file), VolumeIdentity.class));

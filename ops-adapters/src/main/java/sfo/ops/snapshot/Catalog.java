@@ -15,6 +15,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.autoservice.Place;
 import sfo.ops.autoservice.SnapServices;
 import sfo.ops.autoservice.Snapshots;
+import sfo.ops.autoservice.VolumeIdentity;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.snapshot.files.Tree;
 import sfo.ops.volume.SnapshotImages;
@@ -95,7 +96,8 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
 
     void require(String id, Call call) throws IOException, HostException {
         if (!ids(call).contains(id)) {
-            throw new HostException("snapshot " + SnapshotName.shown(id) + " is not on this appliance");
+            throw new HostException("snapshot " + SnapshotName.shown(id)
+                    + " is not on this appliance; the member that has it must be running");
         }
     }
 
@@ -205,5 +207,14 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
                         .warn("The standby may learn late of a change to the snapshots: {}", e.getMessage());
             }
         }
+    }
+
+    /** Images outlive their volume. */
+    boolean predatesVolume(String id, Call call) throws IOException, HostException {
+        return hasImages()
+                && VolumeIdentity.read(root())
+                        .map(VolumeIdentity::created)
+                        .orElse(Instant.EPOCH)
+                        .isAfter(takenAt(id, call));
     }
 }

@@ -31,6 +31,7 @@ import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Claim;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -115,16 +116,13 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     }
 
     /** Continues an unfinished restore in the background. */
-    void onServed(String group, String volume) {
+    void onServed(String group, String volume, Claim claim) {
         Catalog catalog = catalog(group, volume);
         if (recovering.add(catalog)) {
             RECOVERY.execute(() -> {
                 try {
                     if (!clean.contains(catalog) || catalog.log().unfinished().isPresent()) {
-                        locked(
-                                catalog,
-                                "an interrupted restore",
-                                call -> catalog.log().unfinished().map(saga(catalog, news -> {}, call)::finish));
+                        locked(catalog, "an interrupted restore", call -> resume(catalog, claim, call));
                     }
                 } catch (Refused | TakenAway busy) {
                     LOG.debug("Volume {}/{} is checked for a restore at its next inspection", group, volume, busy);
@@ -135,6 +133,14 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
                 }
             });
         }
+    }
+
+    private boolean resume(Catalog catalog, Claim claim, Call call) throws IOException, HostException {
+        Optional<RestoreState> state = catalog.log().unfinished();
+        if (state.isPresent()) {
+            saga(catalog, news -> {}, call).resume(state.get(), claim);
+        }
+        return state.isPresent();
     }
 
     /** Ends all use of the volume's snapshots, and then unmounts it. */

@@ -10,8 +10,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.snapshot.files.Tree;
@@ -21,6 +23,8 @@ import sfo.protocol.model.ReasonCode;
 
 /** The write-ahead log of a volume's unfinished restore, and the history of its earlier ones. */
 public record RestoreLog(Path root) {
+    private static final int RESERVE = 256 << 10;
+
     private Path current() {
         return root.resolve(".sfo/snapshot-restore.json");
     }
@@ -41,7 +45,9 @@ public record RestoreLog(Path root) {
         Map<String, Reason> offline = new TreeMap<>();
         unfinished()
                 .filter(state -> state.plan().replaces())
-                .ifPresent(state -> concerned(resources, state.request().to())
+                .ifPresent(state -> Stream.concat(
+                                concerned(resources, state.request().to()).stream(),
+                                state.plan().stops().stream().filter(resources::containsKey))
                         .forEach(name -> offline.put(
                                 name,
                                 ReasonCode.RESOURCE_OFFLINE
@@ -77,12 +83,23 @@ public record RestoreLog(Path root) {
         }
     }
 
+    /** Keeps room for the next record, because a step may fill the volume. A snapshot would pin an older reserve. */
     void write(RestoreState state) throws IOException {
+        Path reserve = root.resolve(".sfo/snapshot-restore.reserve");
+        Durable.delete(reserve);
         if (state.hasEnded()) {
             Durable.write(ended().resolve(state.id() + ".json"), Json.bytes(state));
             Durable.delete(current());
         } else {
             Durable.write(current(), Json.bytes(state));
+            byte[] incompressible = new byte[RESERVE];
+            new Random().nextBytes(incompressible);
+            try {
+                Files.write(reserve, incompressible);
+            } catch (IOException full) {
+                LoggerFactory.getLogger(RestoreLog.class)
+                        .warn("Cannot reserve room in {}: {}", reserve, full.toString());
+            }
         }
     }
 

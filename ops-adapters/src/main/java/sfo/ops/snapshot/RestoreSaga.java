@@ -18,12 +18,14 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.faults.Faults;
 import sfo.ops.snapshot.files.Cancellation;
+import sfo.ops.snapshot.files.Tree;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.Claim;
 import sfo.protocol.model.SnapshotName;
 import sfo.protocol.plan.Phase;
 
@@ -63,12 +65,41 @@ record RestoreSaga(
         return finish(state);
     }
 
+    /** Continues without an operator, unless an older release may have served the half-restored data meanwhile. */
+    void resume(RestoreState state, Claim claim) throws IOException, HostException {
+        boolean overwrites = state.stage() == RestoreState.Stage.COPY || state.stage() == RestoreState.Stage.ROLL_BACK;
+        if (!state.request().uncheckedMembers()
+                || !state.plan().replaces()
+                || claim.equals(state.request().claim())) {
+            finish(state);
+            return;
+        }
+        var step = new Views.StepView(
+                state.stepId(),
+                Phase.STORAGE,
+                title(state),
+                "failed",
+                0,
+                "the group has changed hands, and a member's release was unknown when the restore began; check that no client has written since");
+        RestoreState next = state.then(overwrites ? state.stage() : RestoreState.Stage.DISCARD, step, Instant.now());
+        store(next);
+        if (!overwrites) {
+            finish(next);
+        }
+    }
+
     Answer finish(RestoreState from) {
         RestoreState state = from;
         try {
             flush();
             while (!state.hasEnded()) {
                 RestoreState next = step(state);
+                if (state.stage() == RestoreState.Stage.SAVE
+                        && !new Tree(catalog.root())
+                                .find(Path.of(state.request().to()))
+                                .exists()) {
+                    next = next.withAbsentDestination();
+                }
                 store(next);
                 if (next.stage() == state.stage()) {
                     return Answer.of(
@@ -227,10 +258,12 @@ record RestoreSaga(
         String undo = state.undoCommand()
                 .map(command -> "To undo this, run: " + command)
                 .orElse(
-                        state.plan().replaces()
-                                ? "The replaced data was not saved."
-                                : "Nothing was replaced. To undo this, delete " + catalog.root()
-                                        + state.request().to());
+                        state.plan().changesNothing()
+                                ? "Nothing had changed."
+                                : state.plan().replaces() && !state.wasAbsent()
+                                        ? "The replaced data was not saved."
+                                        : "Nothing was replaced. To undo this, delete " + catalog.root()
+                                                + state.request().to());
         return Answer.done(
                 "Restored " + state.subject() + ". " + undo,
                 new SnapshotRestore.Result(state.plan(), state.undoCommand(), state.view()));

@@ -17,6 +17,7 @@ import sfo.protocol.model.SnapshotName;
  *
  * @param stage what is to be done next, or the outcome
  * @param undo the snapshot that holds, or will hold, what is replaced
+ * @param wasAbsent whether that snapshot lacks the destination
  * @param error why the restore is being rolled back, or cannot continue
  */
 record RestoreState(
@@ -24,6 +25,7 @@ record RestoreState(
         SnapshotRestore request,
         SnapshotRestore.Preview plan,
         Optional<String> undo,
+        boolean wasAbsent,
         Stage stage,
         List<Views.StepView> steps,
         String error,
@@ -51,7 +53,8 @@ record RestoreState(
                 request,
                 plan,
                 undo,
-                plan.replaces() ? Stage.STOP : Stage.COPY,
+                false,
+                plan.changesNothing() ? Stage.DONE : plan.replaces() ? Stage.STOP : Stage.COPY,
                 List.of(),
                 "",
                 now,
@@ -93,7 +96,11 @@ record RestoreState(
                 .map(Views.StepView::detail)
                 .filter(text -> !text.isEmpty())
                 .collect(Collectors.joining("; "));
-        return new RestoreState(id, request, plan, undo, next, all, errors, started, now);
+        return new RestoreState(id, request, plan, undo, wasAbsent, next, all, errors, started, now);
+    }
+
+    RestoreState withAbsentDestination() {
+        return new RestoreState(id, request, plan, undo, true, stage, steps, error, started, updated);
     }
 
     String subject() {
@@ -105,7 +112,7 @@ record RestoreState(
     }
 
     Optional<String> undoCommand() {
-        return undo.map(saved -> command(saved, request.to()));
+        return undo.filter(any -> !wasAbsent).map(saved -> command(saved, request.to()));
     }
 
     private String command(String snapshot, String path) {
@@ -116,7 +123,9 @@ record RestoreState(
     String remedy() {
         return error.isEmpty()
                 ? "wait for the restore; to see its steps, run: sfo history " + request.group() + " -v"
-                : "correct the cause, then run: " + command(request.snapshot(), request.path())
+                : (stage == Stage.ROLL_BACK && !request.uncheckedMembers()
+                                ? "correct the cause, and the agent rolls back within a minute"
+                                : "correct the cause, then run: " + command(request.snapshot(), request.path()))
                         + "; or, to serve the partly restored data, run: sfo snapshot abandon " + request.group() + "/"
                         + request.volume();
     }

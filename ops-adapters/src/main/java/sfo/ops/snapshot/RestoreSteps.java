@@ -2,6 +2,7 @@ package sfo.ops.snapshot;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -103,18 +104,27 @@ record RestoreSteps(
                     .map(each -> each.toString().substring(1))
                     .sorted()
                     .toList();
+            boolean alters = replaces && changes.written() + changes.deleted() > 0;
             return new SnapshotRestore.Preview(
                     changes.written(),
                     changes.deleted(),
-                    replaces
-                            ? catalog.log().concerned(request.resources(), request.to()).stream()
-                                    .filter(name -> !request.skipped().contains(name))
-                                    .toList()
-                            : List.of(),
+                    alters ? stops(live) : List.of(),
                     kept,
-                    replaces,
-                    hasRoomToSave(changes, live, replaces));
+                    alters,
+                    hasRoomToSave(changes, live, alters),
+                    catalog.predatesVolume(request.snapshot(), call));
         });
+    }
+
+    private List<String> stops(Tree live) throws IOException, HostException {
+        List<String> concerned = catalog.log().concerned(request.resources(), request.to());
+        // The other names of a file can be in any share.
+        boolean linked = live.find(to()).isLinked() && !resources("lun:").contains(to());
+        return request.resources().keySet().stream()
+                .filter(name -> concerned.contains(name) || (linked && !name.startsWith("lun:")))
+                .filter(name -> !request.skipped().contains(name))
+                .sorted()
+                .toList();
     }
 
     private void requirePaths(Tree source, Tree live) throws IOException, HostException {
@@ -189,11 +199,16 @@ record RestoreSteps(
     }
 
     private Set<Path> internal() throws HostException {
+        Tree volume = new Tree(catalog.root());
         Set<Path> internal =
                 SnapshotRestore.INTERNAL.stream().map(Tree.TOP::resolve).collect(Collectors.toCollection(HashSet::new));
         catalog.access().mountsBelow(catalog.root()).forEach(mount -> internal.add(mount.resolve(".zfs")));
         // A nested subvolume or dataset has the links to its own LUNs.
-        resources("lun:").forEach(lun -> Tree.ancestors(lun).forEach(above -> internal.add(above.resolve(".sfo"))));
+        resources("lun:").stream()
+                .flatMap(lun -> Tree.ancestors(lun).stream())
+                .map(above -> above.resolve(".sfo"))
+                .filter(links -> Files.exists(volume.at(links), LinkOption.NOFOLLOW_LINKS))
+                .forEach(internal::add);
         return internal;
     }
 
@@ -207,7 +222,9 @@ record RestoreSteps(
                 live,
                 path(),
                 excluded,
-                resources(""),
+
+                // A rollback also removes a share or LUN that the restore has half created.
+                snapshot.equals(request.snapshot()) ? resources("") : Set.of(),
                 resources("lun:"),
                 catalog.store() instanceof BtrfsVolume,
                 catalog.access().hints(catalog.store(), catalog.root(), snapshot, cancellation, call)));

@@ -16,11 +16,14 @@ final class UnitUsers {
     private UnitUsers() {}
 
     static void requireNone(SnapshotRestore request, Path destination) throws HostException {
+        // Data outside the shares and LUNs may be a unit's, even if it has no file open now.
+        boolean shared = request.resources().values().stream().anyMatch(Path.of(request.to())::startsWith);
         for (String unit : request.units()) {
-            if (ProcessHandle.allProcesses()
-                    .anyMatch(process -> uses(Path.of("/proc/" + process.pid()), unit, destination))) {
+            if (!shared
+                    || ProcessHandle.allProcesses()
+                            .anyMatch(process -> uses(Path.of("/proc/" + process.pid()), unit, destination))) {
                 throw new VolumeSnapshots.Refused(ReasonCode.VOLUME_BUSY.blocks(
-                        "unit " + unit + " is using " + destination,
+                        "unit " + unit + " may be using " + destination,
                         "restore a copy with --to, or first run: sfo service remove " + request.group() + " " + unit));
             }
         }

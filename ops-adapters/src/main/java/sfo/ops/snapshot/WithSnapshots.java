@@ -30,13 +30,13 @@ record WithSnapshots<R extends Resource>(Adapter<R> inner, HostSnapshots snapsho
     @Override
     public void apply(R resource, Call call) throws HostException {
         inner.apply(resource, call);
-        snapshots.onServed(resource.group(), volume(resource));
+        onServed(resource);
     }
 
     @Override
     public void keep(R resource, Call call) throws HostException {
         inner.keep(resource, call);
-        snapshots.onServed(resource.group(), volume(resource));
+        onServed(resource);
     }
 
     @Override
@@ -55,5 +55,14 @@ record WithSnapshots<R extends Resource>(Adapter<R> inner, HostSnapshots snapsho
             inner.revert(resource, before, call);
             return resource;
         });
+    }
+
+    private void onServed(R resource) {
+        snapshots.onServed(
+                resource.group(),
+                volume(resource),
+                resource instanceof Resource.MountedVolume mounted
+                        ? mounted.claim()
+                        : ((Resource.ImportedPool) resource).claim());
     }
 }

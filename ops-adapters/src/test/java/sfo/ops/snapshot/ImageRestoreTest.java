@@ -4,14 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import sfo.ops.api.Call;
+import sfo.ops.snapshot.files.Changes;
+import sfo.ops.snapshot.files.Hints;
+import sfo.ops.snapshot.files.Selection;
+import sfo.ops.snapshot.files.Tree;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.SnapshotImages;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.SnapshotRestore;
+import sfo.protocol.model.Claim;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
@@ -72,5 +79,58 @@ class ImageRestoreTest extends RestoreContract {
         """);
         assertThat(resume()).isEqualTo(RestoreState.Stage.DONE);
         assertThat(root.resolve("data/docs/letter")).hasContent("old");
+    }
+
+    @Test
+    void aPathThatWasNotSavedIsNotDeleted() throws Exception {
+        Tree nothing = new Tree(Files.createDirectory(dir.resolve("saved")));
+        var rollback = new Selection(
+                nothing,
+                Instant.EPOCH,
+                Optional.of(nothing),
+                new Tree(root),
+                Path.of("/data/docs"),
+                Set.of(),
+                Set.of(),
+                Set.of(),
+                false,
+                Hints.NONE);
+        assertThat(Changes.find(rollback, dir.resolve("list"), () -> {}).deleted())
+                .isZero();
+    }
+
+    @Test
+    void aFileWithSeveralNamesStopsEveryShare() throws Exception {
+        onVolume("ln other/file data/link");
+        snapshot();
+        onVolume("echo new >other/file");
+        killAt("copy", request(SNAPSHOT, "/data/link", "/data/link", false));
+        assertThat(offline()).containsExactly("nfs:n", "smb:s");
+        assertThat(root.resolve("other/file")).hasContent("old");
+    }
+
+    @Test
+    void rollsBackOnAVolumeThatHasFilledUp() throws Exception {
+        snapshot();
+        onVolume("echo new 1<>luns/vm");
+        String now = dump();
+        killAt("stop", request(SNAPSHOT, "/luns/vm", "/luns/vm", false));
+        onVolume("for pass in 1 2 3; do dd if=/dev/zero bs=1k >>filler || sync -f .; done");
+        assertThat(resume()).isEqualTo(RestoreState.Stage.UNDONE);
+        assertThat(dump()).isEqualTo(now);
+    }
+
+    @Test
+    void waitsForAnOperatorIfAnOlderReleaseMayHaveServed() throws Exception {
+        snapshot();
+        onVolume("echo new >other/file");
+        uncheckedMembers = true;
+        killAt("copy", request(SNAPSHOT, "/other", "/other", false));
+        onVolume("echo later >other/file");
+        host.onServed("g", "tank", new Claim(3, "a", "x"));
+        until(() -> host.history("g", "tank").get(0).state().equals("NEEDS_ATTENTION"));
+        assertThat(root.resolve("other/file")).hasContent("later");
+        restore("/other");
+        assertThat(root.resolve("other/file")).hasContent("old");
     }
 }

@@ -62,6 +62,7 @@ abstract class RestoreContract extends Sandbox {
     });
     private final MountedVolumes place = new MountedVolumes(exec, (group, volume) -> root, (group, volume) -> images);
     HostSnapshots host;
+    boolean uncheckedMembers;
     private long lunBytes = 8 << 20;
 
     abstract void mountVolume() throws Exception;
@@ -117,6 +118,7 @@ abstract class RestoreContract extends Sandbox {
                 List.of(),
                 List.of(),
                 acceptLoss,
+                uncheckedMembers,
                 Claim.NONE,
                 new Requests.Operator(0, "root", ""));
     }
@@ -151,7 +153,7 @@ abstract class RestoreContract extends Sandbox {
     }
 
     RestoreState.Stage resume() throws Exception {
-        host.onServed("g", "tank");
+        host.onServed("g", "tank", Claim.NONE);
         until(() -> offline().isEmpty() && latest().hasEnded());
         assertThat(host.abandon("g", "tank")).isFalse();
         return latest().stage();
@@ -348,5 +350,16 @@ abstract class RestoreContract extends Sandbox {
     private static long bytesRead() throws IOException {
         return Long.parseLong(
                 Files.readAllLines(Path.of("/proc/thread-self/io")).get(0).substring("rchar: ".length()));
+    }
+
+    @Test
+    void aRollbackRemovesALunThatDidNotExist() throws Exception {
+        snapshot();
+        onVolume("rm luns/vm");
+        Files.writeString(dir.resolve("faults/restore-copy"), "after fail");
+        assertThat(attempt(request(SNAPSHOT, "/luns/vm", "/luns/vm", false)).exit())
+                .isEqualTo(ExitCode.ROLLED_BACK);
+        assertThat(root.resolve("luns/vm")).doesNotExist();
+        assertThat(restore("/luns/vm").undo()).isEmpty();
     }
 }

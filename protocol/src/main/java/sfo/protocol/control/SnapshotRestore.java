@@ -14,6 +14,7 @@ import sfo.protocol.model.Claim;
  * @param lunBytes the sizes of the LUNs, by path
  * @param skipped the resources that the operator has left out of service
  * @param acceptLoss whether to go ahead if there is no room to save what is replaced
+ * @param uncheckedMembers whether a member did not answer, and so may run a release that ignores the restore
  */
 public record SnapshotRestore(
         String group,
@@ -26,6 +27,7 @@ public record SnapshotRestore(
         List<String> skipped,
         List<String> units,
         boolean acceptLoss,
+        boolean uncheckedMembers,
         Claim claim,
         Requests.Operator by) {
     /** The entries of a volume's root that a restore never touches. */
@@ -40,9 +42,20 @@ public record SnapshotRestore(
      * @param kept the paths that the snapshot lacks, and that stay as they are
      * @param replaces whether the destination exists
      * @param saves whether it first saves what it replaces
+     * @param earlierVolume whether the snapshot is of a destroyed volume with the same name
      */
     public record Preview(
-            long written, long deleted, List<String> stops, List<String> kept, boolean replaces, boolean saves) {}
+            long written,
+            long deleted,
+            List<String> stops,
+            List<String> kept,
+            boolean replaces,
+            boolean saves,
+            boolean earlierVolume) {
+        public boolean changesNothing() {
+            return written + deleted == 0;
+        }
+    }
 
     /** @param undo the command that undoes the restore */
     public record Result(Preview changes, Optional<String> undo, Views.SagaView operation) {}

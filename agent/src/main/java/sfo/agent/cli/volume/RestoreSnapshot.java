@@ -104,6 +104,9 @@ final class RestoreSnapshot extends SnapshotCommands.OnSnapshot {
                 table.row("Warning", "unmount these LUNs on every initiator first");
             }
         }
+        if (plan.earlierVolume()) {
+            table.row("Warning", "this snapshot is of an earlier volume with the same name");
+        }
         if (!plan.kept().isEmpty()) {
             table.row("Keeps", String.join(", ", plan.kept()) + " (not in the snapshot)");
         }

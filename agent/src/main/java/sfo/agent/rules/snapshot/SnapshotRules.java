@@ -105,6 +105,7 @@ public final class SnapshotRules {
             String mountPoint,
             Claim claim,
             List<String> skipped,
+            List<Views.SurveyView> members,
             Requests.Operator by) {
         Map<String, String> resources =
                 new TreeMap<>(ResourceNames.paths(group.shares(), group.targets(), snapshot.volume()));
@@ -140,6 +141,7 @@ public final class SnapshotRules {
                         .toList(),
                 served.units(),
                 typed.acceptLoss(),
+                members.size() < group.members().size(),
                 claim,
                 by);
     }

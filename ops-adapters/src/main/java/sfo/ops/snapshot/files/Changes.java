@@ -80,6 +80,12 @@ public final class Changes {
             Changes changes = new Changes(selection, list, out, linked, cancellation);
             Inode wanted = selection.source().find(selection.scope());
             Inode found = selection.target().find(selection.scope());
+            if (!wanted.exists()
+                    && selection.absent().isPresent()
+                    && !selection.absent().get().find(selection.scope()).exists()) {
+                // The path was not saved, because it was not going to change.
+                return changes;
+            }
             if (linked.isEmpty() && wanted.isDirectory() && found.isDirectory()) {
                 changes.hinted = changes.hintsByDirectory();
             }
@@ -134,6 +140,7 @@ public final class Changes {
         } else if (wanted.isDirectory() && found.isDirectory()) {
             unlisted.add(path);
             if (!selection.isUnchanged(wanted, found)) {
+                written++;
                 listDirectories();
             }
             visitChildren(path, wanted, found, unmoved && wanted.number() == found.number());

@@ -50,7 +50,7 @@ public record Inode(long number, int mode, int links, long size, Instant changed
         return (mode & TYPE) == REGULAR;
     }
 
-    boolean isLinked() {
+    public boolean isLinked() {
         return !isDirectory() && links > 1;
     }
 }

@@ -48,7 +48,9 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
         Files.createDirectories(absent.root());
         changes.forEach(change -> {
             Path parent = Tree.parent(change.path());
-            if (!change.inTarget() && live.find(parent).isDirectory()) {
+            if (!change.inTarget()
+                    && (change.path().equals(changes.selection.scope())
+                            || live.find(parent).isDirectory())) {
                 Files.createDirectories(absent.at(parent));
                 Files.createFile(absent.at(change.path()));
             }

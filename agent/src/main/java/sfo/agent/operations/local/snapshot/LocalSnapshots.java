@@ -249,6 +249,7 @@ public final class LocalSnapshots implements SnapshotOperations {
         return ifActive(group, by, (definition, state) -> {
             SnapshotView snapshot =
                     find(definition, volume, arguments.snapshot()).get(0);
+            List<Views.SurveyView> surveys = surveys(definition);
             SnapshotRestore request = SnapshotRules.request(
                     definition,
                     snapshot,
@@ -256,8 +257,9 @@ public final class LocalSnapshots implements SnapshotOperations {
                     access.mountPoint(group, volume).toString(),
                     state.claim(),
                     state.skipped(),
+                    surveys,
                     by);
-            List<Reason> against = SnapshotRules.againstRestore(surveys(definition));
+            List<Reason> against = SnapshotRules.againstRestore(surveys);
             if (!against.isEmpty()) {
                 return refused(against);
             }
