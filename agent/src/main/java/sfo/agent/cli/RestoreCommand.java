@@ -24,6 +24,7 @@ import sfo.agent.rules.definition.AutoRules;
 import sfo.agent.rules.definition.GroupSetting;
 import sfo.config.load.SettingsErrors;
 import sfo.config.load.StandaloneFile;
+import sfo.ops.api.SiteCopies;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
@@ -147,7 +148,11 @@ final class RestoreCommand extends Subcommand {
         Answer admitted = session().await(restores().admit(source, intoEmpty));
         if (admitted.exit() != ExitCode.DONE) {
             return dryRun
-                    ? Answer.done(checked + " A restore here would be refused, because group " + group + " exists.")
+                    ? Answer.done(checked + " A restore here would be refused: "
+                            + admitted.reasons().stream()
+                                    .map(Reason::text)
+                                    .findFirst()
+                                    .orElse(admitted.text()))
                     : admitted;
         }
         Views.StatusView status = session().await(operations().appliance().status());
@@ -159,7 +164,8 @@ final class RestoreCommand extends Subcommand {
                 operations().appliance().appliances(),
                 here.appliances()));
         if (!site.missingBackings().isEmpty()) {
-            String needed = "To restore it, name the new disks: " + String.join(" ", site.missingBackings());
+            String needed = "To restore it, name the new disks: " + String.join(" ", site.missingBackings())
+                    + ". Or create the group and its volumes yourself, and add --into-empty";
             return dryRun
                     ? Answer.done(checked + " " + needed)
                     : Answer.of(
@@ -177,8 +183,12 @@ final class RestoreCommand extends Subcommand {
                         .withShares(copied.shares())
                         .withTargets(copied.targets())
                         .withUsers(copied.users())
+                        .withUnits(copied.units())
                         .withServices(copied.services()),
                 session().console.width()));
+        takenOver(source, plan.outcome())
+                .forEach(copy -> show("From its next sync, the restored group takes over " + copy.location()
+                        + ". For a rehearsal, add --disable-jobs.\n"));
         if (dryRun) {
             return Answer.done(checked);
         }
@@ -207,7 +217,8 @@ final class RestoreCommand extends Subcommand {
         steps.add(() -> session().follow(news -> restores().fill(source, operator(), news), steps()));
         steps.add(() -> {
             restoreSettings(source.group());
-            return session().await(restores().finish(source, !disableJobs, operator()));
+            return session()
+                    .await(restores().finish(source, !disableJobs, takenOver(source, plan.outcome()), operator()));
         });
         for (Supplier<Answer> step : steps) {
             Answer answer = step.get();
@@ -259,13 +270,28 @@ final class RestoreCommand extends Subcommand {
         }
     }
 
+    /** The rsync copies that the restored group keeps up to date. At another address, the original may still be running. */
+    private List<SiteCopies.Copy> takenOver(Source source, GroupDefinition planned) {
+        boolean replacesOriginal = !disableJobs
+                && source.complete()
+                && planned.interfaces()
+                        .get(0)
+                        .addresses()
+                        .equals(source.group().interfaces().get(0).addresses());
+        return source.copies().stream()
+                .filter(copy -> replacesOriginal
+                        && copy.snapshot().isEmpty()
+                        && Destination.parse(copy.location())
+                                .equals(Destination.parse(
+                                        copy.manifest().service().destination())))
+                .toList();
+    }
+
     private void warnAboutDestinations(Source source) {
         for (AutoService service :
                 disableJobs ? List.<AutoService>of() : source.group().services()) {
-            boolean resumes = source.complete()
-                    && source.copies().stream()
-                            .anyMatch(copy -> copy.snapshot().isEmpty()
-                                    && copy.manifest().service().name().equals(service.name()));
+            boolean resumes = takenOver(source, known(group)).stream()
+                    .anyMatch(copy -> copy.manifest().service().name().equals(service.name()));
             if (!service.destination().isEmpty() && !resumes) {
                 warnings.add(ReasonCode.COPY_OMITS.warns(
                         "auto-service " + service.name() + " does not write to " + service.destination()

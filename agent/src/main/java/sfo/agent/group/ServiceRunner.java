@@ -32,6 +32,8 @@ final class ServiceRunner {
     private static final Logger log = LoggerFactory.getLogger(Services.class);
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration RUN_TIMEOUT = Duration.ofHours(24);
+    /** One LUN can take days on a slow link. rsync ends by itself when the link stalls. */
+    private static final Duration RSYNC_TIMEOUT = Duration.ofDays(30);
     /** The number of files to move in one batch, whose names are held in memory. */
     private static final int BATCH = 2000;
 
@@ -143,7 +145,7 @@ final class ServiceRunner {
                 case SYNC ->
                     Destination.parse(service.destination()).isStream()
                             ? send(definition, service, run.started())
-                            : host.syncRestorable(definition, service, Call.within(RUN_TIMEOUT));
+                            : host.syncRestorable(definition, service, Call.within(RSYNC_TIMEOUT));
                 case TIER -> tier(group, service, run.started());
             };
             return new ServiceRun(self, run.started(), Optional.of(clock.instant()), Outcome.DONE, text);

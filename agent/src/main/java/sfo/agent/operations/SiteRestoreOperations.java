@@ -50,5 +50,6 @@ public interface SiteRestoreOperations {
     CompletionStage<Answer> fill(Source source, Requests.Operator by, Consumer<Progress> progress);
 
     /** Adds the auto-services and ends the restore. */
-    CompletionStage<Answer> finish(Source source, boolean startJobs, Requests.Operator by);
+    CompletionStage<Answer> finish(
+            Source source, boolean startJobs, List<SiteCopies.Copy> takenOver, Requests.Operator by);
 }

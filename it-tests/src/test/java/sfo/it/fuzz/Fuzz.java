@@ -18,11 +18,14 @@ import sfo.config.load.PeersFile;
 import sfo.config.load.Settings;
 import sfo.config.load.SettingsErrors;
 import sfo.ops.api.HostException;
+import sfo.ops.autoservice.RestoreMark;
 import sfo.ops.iscsi.IscsiFuzzing;
 import sfo.ops.share.nfs.NfsFuzzing;
 import sfo.ops.share.smb.SmbFuzzing;
+import sfo.ops.volume.fs.ManifestProperties;
 import sfo.protocol.control.Frame;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.peer.Hello;
 import sfo.protocol.peer.JoinRequest;
@@ -42,6 +45,11 @@ public final class Fuzz {
             Map.entry("tgt", new Target(FileParsers::targets, Invalid.class)),
             Map.entry("targetcli", new Target(FileParsers::targets, Invalid.class)),
             Map.entry("apply", new Target(FileParsers::groupFile, SettingsErrors.class)),
+            Map.entry("copy-manifest", new Target(input -> CopyManifest.parse(text(input)), Invalid.class)),
+            Map.entry("copy-property", new Target(input -> ManifestProperties.unpack(text(input)), Invalid.class)),
+            Map.entry(
+                    "restore-mark",
+                    new Target(input -> Json.read(text(input), RestoreMark.class), UncheckedIOException.class)),
             Map.entry("claim", new Target(FileParsers::claim, HostException.class)),
             Map.entry("mirror-record", new Target(FileParsers::mirrorRecord, HostException.class)),
             Map.entry("backup", new Target(BackupFuzzing::read, BadBackup.class)),

@@ -92,4 +92,17 @@ final class HostFiles {
             return false;
         }
     }
+
+    /** Makes rsync with matching arguments create {@code /run/held} and wait until it is deleted, unless it exists already. */
+    static void holdRsync(Node node, String pattern) {
+        node.sh("""
+    cd %s; cp /usr/bin/rsync real-rsync
+    cat >rsync <<'END'
+    #!/bin/sh
+    case "$*" in *%s*) [ -e /run/held ] || { : >/run/held; while [ -e /run/held ]; do sleep 0.3; done; };; esac
+    exec %1$s/real-rsync "$@"
+    END
+    chmod +x rsync; mount --bind rsync /usr/bin/rsync
+    """.formatted(node.home(), pattern));
+    }
 }

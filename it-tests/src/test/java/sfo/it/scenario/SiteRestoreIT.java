@@ -14,6 +14,7 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.client.StockClients;
 import sfo.it.harness.Reply;
+import sfo.protocol.model.Engine;
 import sfo.testing.LongTest;
 
 /** Groups are rebuilt from their off-site copies. */
@@ -54,7 +55,7 @@ class SiteRestoreIT extends Scenario {
         String repeated =
                 restore + " --from " + vault + "/moved --size docs=400M --backing docs:d=" + b.home() + "/disk";
         a.sfo.must(repeated + " --dry-run");
-        holdRsync(a, "--delete-before*" + DOCS);
+        HostFiles.holdRsync(a, "--delete-before*" + DOCS);
         var interrupted = a.sfo.begin(repeated);
         until("the second volume is being restored", () -> interrupted.isDone() || a.succeeds("test -e /run/held"));
         assertThat(interrupted).isNotDone();
@@ -75,6 +76,8 @@ class SiteRestoreIT extends Scenario {
         }
         a.sfo.refused("RESTORE-TARGET-IN-USE", repeated);
         until("the sync is scheduled", () -> a.sfo.run("auto show tank").out().contains("WAITING"));
+        b.sfo.must("auto set demo docs --keep-deleted 7");
+        assertThat(definition(a).findValuesAsText("keepDeleted")).containsExactly("30", "7");
         a.sfo.must("auto run tank");
         cluster.awaitReady(a);
         cluster.failOverTo(b);
@@ -86,10 +89,31 @@ class SiteRestoreIT extends Scenario {
     @Test
     void aSyncIsFromOnePointInTimeAndLeavesNothingBehind() {
         serve(realServers().tools("rsync"));
+        syncThroughWritesAKillAndAMove();
+    }
+
+    @Test
+    void syncsAndRestoresOnDrbd() {
+        serve(ownKernels()
+                .engine(Engine.DRBD)
+                .tools("rsync")
+                .beforeStart(pair -> pair.members().forEach(member -> member.addDisk("new", 128))));
+        syncThroughWritesAKillAndAMove();
+        cluster.failBack(b);
+        List.of("auto destroy copy", "share destroy demo s", "share destroy demo n", "cdp destroy demo/tank")
+                .forEach(command -> a.sfo.must(command + " -y"));
+        String restore = "restore demo --from /run/vault --into-empty -y";
+        a.sfo.expect(2, restore);
+        a.sfo.must(restore + " --backing a=" + a.disks().get(1).device() + " --backing b="
+                + b.disks().get(1).device());
+        assertThat(a.sh("cd " + TANK + "; findmnt -no SOURCE .; cat luns/disk")).contains("drbd", "before");
+    }
+
+    private void syncThroughWritesAKillAndAMove() {
         a.sh("mkdir /run/vault");
         a.sfo.must("auto create demo copy --sync --at @monthly --to /run/vault");
         a.sh("cd " + TANK + "; mkdir luns; echo before >luns/disk");
-        holdRsync(a, "--stats");
+        HostFiles.holdRsync(a, "--stats");
         var held = beginHeldSync();
         a.sh("cd " + TANK + "; echo after. | dd of=luns/disk conv=notrunc; touch data/later; sync -f .");
         assertThat(Integer.parseInt(
@@ -105,7 +129,7 @@ class SiteRestoreIT extends Scenario {
         a.start();
         until("the sync is scheduled", () -> a.sfo.run("auto show copy").out().contains("WAITING"));
         assertNoView();
-        a.sfo.refused("COPY-INCOMPLETE", "restore demo --from /run/vault --dry-run");
+        a.sfo.must("restore demo --from /run/vault --dry-run");
 
         cluster.awaitReady(a);
         held = beginHeldSync();
@@ -125,19 +149,6 @@ class SiteRestoreIT extends Scenario {
     private void assertNoView() {
         assertThat(a.sh("grep /sync/ /proc/mounts || find " + a.data() + "/sync -size +1M"))
                 .isEmpty();
-    }
-
-    /** Makes rsync with matching arguments create {@code /run/held} and wait until it is deleted, unless it exists already. */
-    private static void holdRsync(Node node, String pattern) {
-        node.sh("""
-    cd %s; cp /usr/bin/rsync real-rsync
-    cat >rsync <<'END'
-    #!/bin/sh
-    case "$*" in *%s*) [ -e /run/held ] || { : >/run/held; while [ -e /run/held ]; do sleep 0.3; done; };; esac
-    exec %1$s/real-rsync "$@"
-    END
-    chmod +x rsync; mount --bind rsync /usr/bin/rsync
-    """.formatted(node.home(), pattern));
     }
 
     private static JsonNode definition(Node node) {

@@ -33,8 +33,12 @@ class ZfsSiteRestoreIT extends Scenario {
         a.sfo.must("auto run stream");
         a.sh("cd " + TANK + "/data; ln letter hard; chown alice letter");
         a.sfo.must("auto run stream");
+        a.sfo.must("cdp create demo/docs --zfs own/docs");
+        HostFiles.writeLetter(a, "../docs/data");
+        a.sfo.must("auto create demo docs --sync --volume docs --at @monthly --to zfs:///back/docs");
+        a.sfo.must("auto run docs");
         HostFiles.writeLetter(a, "luns");
-        a.sfo.must("auto create demo files --sync --at @monthly --to " + vault + "/files");
+        a.sfo.must("auto create demo files --sync --volume tank --at @monthly --to " + vault + "/files");
         a.sfo.must("auto run files");
         assertThat(a.sh("cd " + vault + "/files; cat luns/letter home/letter")).isEqualTo(HostFiles.LETTER.repeat(2));
         assertThat(a.sh("zfs list -Hr -t all -o name demo.tank | grep -v @stream"))
@@ -48,7 +52,16 @@ class ZfsSiteRestoreIT extends Scenario {
         cluster.createGroup();
         String restore = "restore demo -y --from zfs:///back/tank";
         a.sfo.refused("RESTORE-TARGET-IN-USE", restore);
-        a.sfo.must(restore + " --into-empty");
+        restore += " --from zfs:///back/docs";
+        HostFiles.holdRsync(a, "--remove-source-files");
+        var interrupted = a.sfo.begin(restore + " --into-empty");
+        until("files are being moved", () -> interrupted.isDone() || a.succeeds("test -e /run/held"));
+        assertThat(interrupted).isNotDone();
+        a.killAgent();
+        a.start();
+        a.sfo.awaitReason("RESTORE-UNFINISHED");
+        a.sfo.must(restore);
+        assertThat(a.sh("cat " + TANK + "/../docs/data/letter")).isEqualTo(HostFiles.LETTER);
         assertThat(a.sh("zpool history back")).isEqualTo(history);
         assertThat(a.sh("zfs list -Hr -t all -o name demo.tank")).isEqualTo("demo.tank\ndemo.tank/home\n");
         assertThat(a.sh("cd " + TANK + "; stat -c '%U %h' data/letter; cat home/letter"))
@@ -66,6 +79,8 @@ class ZfsSiteRestoreIT extends Scenario {
         for (var node : cluster.nodes()) {
             node.boot();
             HostStorage.startZfs(node);
+            node.sh("cd " + node.home()
+                    + "; truncate -s 96M pool; zpool create -o cachefile=none -m /srv/own own $PWD/pool");
         }
         cluster.start();
     }

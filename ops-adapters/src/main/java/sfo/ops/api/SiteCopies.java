@@ -50,6 +50,6 @@ public interface SiteCopies {
     /** Gives the target a random CHAP secret if none was restored, so that it stays closed. Returns whether it did. */
     boolean lockIfSecretMissing(String group, IscsiTarget target) throws HostException;
 
-    /** @param resumeSync whether the volume's sync services may take over the rsync copies that it came from */
-    void finish(String group, String volume, boolean resumeSync) throws HostException;
+    /** @param takenOver the copies that the volume's sync services may update from now on */
+    void finish(String group, String volume, List<Copy> takenOver) throws HostException;
 }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -21,7 +22,8 @@ final class CopyMetadata {
     private static final String DELETED = ".sfo/deleted/";
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
-    private static final String PROBE = "owner-test";
+    private static final String PROBE = "probe";
+    private static final String EXACT_TIMES = "--modify-window=-1";
 
     private final Exec exec;
     private final Destination to;
@@ -53,9 +55,17 @@ final class CopyMetadata {
         return arguments;
     }
 
-    void writeManifest(CopyManifest manifest, Call call) throws HostException {
+    /** Records that a run has begun. An earlier manifest stays, because its copy may survive an interruption. */
+    void begin(CopyManifest unfinished, Call call) throws HostException {
+        RunFiles.write(
+                directory().resolve(RsyncCopy.BEGUN), unfinished.takenAt().toString());
+        rsync.run(upload(RsyncCopy.BEGUN), call);
+        writeManifest(unfinished, call, "--ignore-existing");
+    }
+
+    void writeManifest(CopyManifest manifest, Call call, String... options) throws HostException {
         RunFiles.write(directory().resolve(RsyncCopy.MANIFEST), manifest.text());
-        rsync.run(upload(RsyncCopy.MANIFEST), call);
+        rsync.run(upload(RsyncCopy.MANIFEST, options), call);
     }
 
     /** Uploads the prepared files, and removes secrets that are no longer among them. */
@@ -73,32 +83,36 @@ final class CopyMetadata {
      */
     Optional<List<String>> ownerOptions(Call call) throws HostException {
         List<String> chosen = new RsyncCopy(exec, to).ownerOptions(call);
-        if (!chosen.isEmpty() || !probe("--super", call).err().matches("(?s).*\\b(chown|chgrp) .*")) {
+        if (!chosen.isEmpty() || !probe(call, "--ignore-times", "--super").err().matches("(?s).*\\b(chown|chgrp) .*")) {
             return Optional.of(chosen);
         }
         if (to.kind() != Destination.Kind.SSH
                 || marks.hasData(call)
-                || !probe(RsyncCopy.FAKE_SUPER_OPTION, call).ok()) {
+                || !probe(call, "--ignore-times", RsyncCopy.FAKE_SUPER_OPTION).ok()) {
             return Optional.empty();
         }
         marks.upload(List.of(RsyncCopy.FAKE_SUPER), RsyncCopy.only(List.of(RsyncCopy.FAKE_SUPER)), call);
         return Optional.of(List.of(RsyncCopy.FAKE_SUPER_OPTION));
     }
 
+    /** Compares nanoseconds if the destination stores them. Otherwise a second write within a second would be missed. */
+    List<String> timeOptions(Call call) throws HostException {
+        if (!probe(call, "--ignore-times").ok()) {
+            return List.of();
+        }
+        Exec.Output again = probe(call, "--dry-run", EXACT_TIMES, "-ii");
+        return again.ok() && again.out().lines().anyMatch(line -> line.startsWith(".f"))
+                ? List.of(EXACT_TIMES)
+                : List.of();
+    }
+
     /** Uploads an empty file that belongs to root. */
-    private Exec.Output probe(String option, Call call) throws HostException {
-        Path file = tree.resolve(PROBE);
-        RunFiles.write(file, "");
-        return rsync.attempt(
-                List.of(
-                        option,
-                        "--ignore-times",
-                        "--numeric-ids",
-                        "--",
-                        file.toString(),
-                        to.text() + "/" + RsyncCopy.META + "/"),
-                "",
-                call);
+    private Exec.Output probe(Call call, String... options) throws HostException {
+        String file = tree.resolve(PROBE).toString();
+        exec.need(call, "touch", "--date=@1000000000.123456789", file);
+        List<String> arguments = new ArrayList<>(List.of(options));
+        arguments.addAll(List.of("--numeric-ids", "--", file, to.text() + "/" + RsyncCopy.META + "/"));
+        return rsync.attempt(arguments, "", call);
     }
 
     /** Removes the expired files, and returns the options that keep what this run deletes or overwrites. */
@@ -116,6 +130,13 @@ final class CopyMetadata {
             options.add("--delete");
             marks.upload(List.of(DELETED), options, call);
         }
-        return days == 0 ? List.of() : List.of("--backup", "--backup-dir=" + DELETED + STAMP.format(now));
+        // rrsync resolves a relative path against its own root.
+        String base = to.kind() == Destination.Kind.SSH
+                ? to.text().substring(to.text().indexOf('/')) + "/"
+                : "";
+        // The old versions stay anyway, so replacing all files at the end costs no space, and protects the last copy.
+        return days == 0
+                ? List.of()
+                : List.of("--delay-updates", "--backup", "--backup-dir=" + base + DELETED + STAMP.format(now));
     }
 }

@@ -158,8 +158,13 @@ final class Copying {
         Rsync rsync = new Rsync(exec, to, place.keepsOwners());
         long files = 0;
         long bytes = 0;
-        for (List<String> argv :
-                transfers(service, from, tree(group, service, call), snapshot.isPresent() ? OWN : OWN_AND_LUNS)) {
+        for (List<String> argv : transfers(
+                service,
+                from,
+                tree(group, service, call),
+                snapshot.isPresent() || !from.normalize().equals(place.root(group, service.volume()))
+                        ? OWN
+                        : OWN_AND_LUNS)) {
             argv.addAll(0, options);
             argv.addAll(0, List.of("--stats", "--sparse"));
             String stats = rsync.run(argv, call);

@@ -18,6 +18,7 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Volume;
 
 /** Runs a sync from a snapshot, and stores with it what a restore on new appliances needs. */
@@ -52,10 +53,13 @@ record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
         }
     }
 
-    /** Still copies the files. The run fails if it thereby misses LUNs. */
+    /** Still copies the files, unless that would spoil a point-in-time copy. The run fails if it thereby misses LUNs. */
     private String withoutView(GroupDefinition group, AutoService service, HostException cause, Call call)
             throws HostException {
         views.close(group.name(), service, call);
+        if (hasPointInTimeCopy(service, call)) {
+            throw new HostException("the snapshot failed, so the copy was left as it is: " + cause.getMessage(), cause);
+        }
         String summary = copy(group, service, Optional.empty(), call) + "; the snapshot failed: " + cause.getMessage();
         if (service.path().isEmpty()
                 && group.targets().stream()
@@ -64,6 +68,17 @@ record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
             throw new HostException(summary, cause);
         }
         return summary;
+    }
+
+    private boolean hasPointInTimeCopy(AutoService service, Call call) {
+        try {
+            return new RsyncCopy(exec, Destination.parse(service.destination()))
+                    .manifest(RsyncCopy.META + "/" + RsyncCopy.MANIFEST, call)
+                    .filter(CopyManifest::pointInTime)
+                    .isPresent();
+        } catch (HostException | Invalid writeOnlyOrDamaged) {
+            return false;
+        }
     }
 
     private String copy(GroupDefinition group, AutoService service, Optional<Path> snapshot, Call call)
@@ -78,24 +93,29 @@ record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
             if (service.keepDeleted().isPresent()) {
                 options.addAll(metadata.keepDeleted(service.keepDeleted().get(), now, call));
             }
-            metadata.writeManifest(
+            metadata.begin(
                     new CopyManifest(group, service, now, ids, false, snapshot.isPresent(), true, Map.of(), Map.of()),
                     call);
             Optional<List<String>> owners = place.keepsOwners() ? metadata.ownerOptions(call) : Optional.of(List.of());
             owners.ifPresent(options::addAll);
+            options.addAll(metadata.timeOptions(call));
             remarks.add(new Copying(exec, place).transfer(group.name(), service, snapshot, options, call));
-            listFiles(group.name(), service, snapshot, metadata.directory().resolve(RsyncCopy.FILE_LIST), call)
-                    .ifPresent(remarks::add);
-            for (Volume volume : service.copiesSecrets() ? group.volumes() : List.<Volume>of()) {
-                Path root = snapshot.isPresent() && volume.name().equals(service.volume())
-                        ? snapshot.get()
-                        : place.root(group.name(), volume.name());
-                StateSecrets.copy(
-                        root.resolve(".sfo"),
-                        metadata.directory().resolve(RsyncCopy.SECRETS).resolve(volume.name()));
+            Path list = metadata.directory().resolve(RsyncCopy.FILE_LIST);
+            if (snapshot.isPresent()) {
+                Path source = new Copying(exec, place).sourceIn(snapshot.get(), group.name(), service, call);
+                new RsyncCopy(exec, Destination.parse(source.toString())).list(list, call);
+                new FileSums(exec, metadata.directory(), scratch.path().resolve("sums"))
+                        .update(source, now, to, call)
+                        .ifPresent(remarks::add);
+            } else {
+                listDestination(to, list, call).ifPresent(remarks::add);
+            }
+            if (service.copiesSecrets()) {
+                addSecrets(group, service, snapshot, metadata.directory().resolve(RsyncCopy.SECRETS));
             }
             Map<String, String> checksums = new HashMap<>(RsyncCopy.checksums(exec, metadata.directory(), call));
             checksums.remove(RsyncCopy.MANIFEST);
+            checksums.remove(RsyncCopy.BEGUN);
             metadata.publish(call);
             CopyManifest manifest = new CopyManifest(
                     group, service, now, ids, true, snapshot.isPresent(), owners.isPresent(), checksums, Map.of());
@@ -105,16 +125,20 @@ record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
         }
     }
 
-    /** Without a snapshot, only the destination knows what was copied. Returns a remark if it cannot be listed. */
-    private Optional<String> listFiles(String group, AutoService service, Optional<Path> snapshot, Path list, Call call)
+    private void addSecrets(GroupDefinition group, AutoService service, Optional<Path> snapshot, Path into)
             throws HostException {
-        if (snapshot.isPresent()) {
-            Path source = new Copying(exec, place).sourceIn(snapshot.get(), group, service, call);
-            new RsyncCopy(exec, Destination.parse(source.toString())).list(list, call);
-            return Optional.empty();
+        for (Volume volume : group.volumes()) {
+            Path root = snapshot.isPresent() && volume.name().equals(service.volume())
+                    ? snapshot.get()
+                    : place.root(group.name(), volume.name());
+            StateSecrets.copy(root.resolve(".sfo"), into.resolve(volume.name()));
         }
+    }
+
+    /** Without a snapshot, only the destination knows what was copied. Returns a remark if it cannot be listed. */
+    private Optional<String> listDestination(Destination to, Path list, Call call) throws HostException {
         try {
-            new RsyncCopy(exec, Destination.parse(service.destination())).list(list, call);
+            new RsyncCopy(exec, to).list(list, call);
             return Optional.empty();
         } catch (HostException writeOnly) {
             RunFiles.delete(list);

@@ -87,6 +87,24 @@ final class Rsync {
         exec.need(call, "sort", "-o", into.toString(), into.toString());
     }
 
+    /** Writes each file's line of {@link #list}, followed by its MD5, which the sending side computes. */
+    void checksums(List<String> arguments, Path into, Call call) throws HostException {
+        List<String> argv = new ArrayList<>(List.of("env", "TZ=UTC", "RSYNC_CHECKSUM_LIST=md5"));
+        argv.addAll(command);
+        // rsync is silent while it reads a large file.
+        argv.addAll(List.of(
+                "--dry-run",
+                "--checksum",
+                "--timeout=0",
+                "--no-one-file-system",
+                "--no-hard-links",
+                "--out-format=%n\t%l %M\t%C"));
+        argv.addAll(arguments);
+        argv.add(into + ".nowhere/");
+        checked(exec.pipe(call, argv, List.of("sed", "-nE", "s/-([0-9:]{8}\\t[0-9a-f]{32})$/ \\1/w " + into)));
+        exec.need(call, "sort", "-o", into.toString(), into.toString());
+    }
+
     /** Copies files without replacing anything at the destination. */
     void copyNew(Path from, String to, List<String> files, Call call) throws HostException {
         checked(transfer(List.of("--ignore-existing"), from, to, files, call));
@@ -175,9 +193,13 @@ final class Rsync {
 
     private static String unescape(String name) {
         String bytes = new String(name.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
-        String plain = ESCAPE.matcher(bytes)
+        return new String(unescapeBytes(bytes).getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+    }
+
+    /** Undoes rsync's escapes in a name that has one character for each byte. */
+    static String unescapeBytes(String name) {
+        return ESCAPE.matcher(name)
                 .replaceAll(octal -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(octal.group(1), 8))));
-        return new String(plain.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
 
     /** The option that excludes a directory, given by its literal path from the root of the transfer. */

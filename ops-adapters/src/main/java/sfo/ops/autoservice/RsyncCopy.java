@@ -24,7 +24,11 @@ public record RsyncCopy(Exec exec, Destination at) {
     public static final String META = ".sfo/copy";
 
     public static final String MANIFEST = "manifest.json";
+    /** Holds the time of the last run that began. */
+    public static final String BEGUN = "begun";
+
     public static final String FILE_LIST = "files";
+    public static final String FILE_SUMS = "sums";
     /** Below {@link #META}, with a directory for each volume. */
     public static final String SECRETS = "secrets";
     /** An empty directory that marks a copy whose owners and ACLs are stored in extended attributes. */
@@ -32,8 +36,11 @@ public record RsyncCopy(Exec exec, Destination at) {
 
     static final String FAKE_SUPER_OPTION = "--remote-option=--fake-super";
 
+    /** The directories in which rsync collects delayed updates. */
+    private static final String DELAYED = ".~tmp~/";
+
     private static final List<String> ONLY_DATA = Stream.concat(
-                    Copying.OWN.stream().map(own -> "/" + own), Stream.of(Copying.LUN_LINKS))
+                    Copying.OWN.stream().map(own -> "/" + own), Stream.of(Copying.LUN_LINKS, DELAYED))
             .map(own -> "--exclude=" + own)
             .toList();
 
@@ -100,13 +107,22 @@ public record RsyncCopy(Exec exec, Destination at) {
 
     /** Lists the data in the format of {@link #FILE_LIST}. */
     public void list(Path into, Call call) throws HostException {
+        new Rsync(exec, at, false).list(listing(call), into, call);
+    }
+
+    /** Has the copy's host read every file, and lists them in the format of {@link #FILE_SUMS}. */
+    public void listSums(Path into, Call call) throws HostException {
+        new Rsync(exec, at, false).checksums(listing(call), into, call);
+    }
+
+    private List<String> listing(Call call) throws HostException {
         List<String> options = new ArrayList<>(ONLY_DATA);
         options.add("--exclude=/lost+found");
         if (isLocalWithStoredOwners()) {
             options.add("--fake-super");
         }
         options.addAll(ownerOptions(call));
-        new Rsync(exec, at, false).list(from(options), into, call);
+        return from(options);
     }
 
     /** Downloads the data with its owners, ACLs, extended attributes, hard links and holes. */

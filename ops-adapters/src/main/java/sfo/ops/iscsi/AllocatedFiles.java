@@ -14,6 +14,7 @@ import java.util.function.BiFunction;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LunFiles;
+import sfo.ops.autoservice.RestoreMark;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.IscsiTarget;
@@ -41,6 +42,7 @@ public final class AllocatedFiles implements LunFiles {
             if (!isMounted(mount)) {
                 throw new HostException("nothing is mounted at " + mount + "; run: sfo cdp show " + group);
             }
+            RestoreMark.requireWhole(mount);
             if (Files.exists(file)) {
                 need(file, lun);
                 if (bytes(file) > lun.bytes()) {

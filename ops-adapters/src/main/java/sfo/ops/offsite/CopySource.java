@@ -1,5 +1,6 @@
 package sfo.ops.offsite;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -8,7 +9,9 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies.Check;
 import sfo.ops.api.SiteCopies.Copy;
 import sfo.ops.autoservice.SnapServices;
+import sfo.ops.server.RunFiles;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Names;
 import sfo.protocol.model.Volume;
 
 /** One kind of destination, from which copies are read. */
@@ -19,7 +22,23 @@ interface CopySource {
     Check check(Copy copy, Call call) throws HostException;
 
     /** Where a copy is restored to, and the rsync options for that. */
-    record Target(GroupDefinition group, Volume volume, Path root, List<String> options) {}
+    record Target(GroupDefinition group, Volume volume, Path root, List<String> options) {
+        /** Creates a directory for restored files. A link that came from the copy must not lead out of the volume. */
+        Path directory(String path) throws HostException {
+            Path directory = root;
+            for (Path name : Path.of(Names.path(path)).normalize()) {
+                directory = directory.resolve(name);
+                if (Files.isSymbolicLink(directory) || directory.equals(root.resolve(".sfo"))) {
+                    throw new HostException(
+                            "cannot restore into " + directory + ": it is a symbolic link or belongs to the agent");
+                }
+                if (!Files.isDirectory(directory)) {
+                    RunFiles.folder(directory, "rwxr-xr-x");
+                }
+            }
+            return directory;
+        }
+    }
 
     /** Restores the data, and the secrets of every volume that the copy has them for. */
     void restore(Copy copy, Target target, Call call) throws HostException;

@@ -1,11 +1,10 @@
 package sfo.ops.offsite;
 
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies.Check;
@@ -16,11 +15,15 @@ import sfo.ops.autoservice.ScratchDirectory;
 import sfo.ops.autoservice.StateSecrets;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
+import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
 import sfo.protocol.model.Volume;
 
 /** A directory that rsync wrote. */
 record RsyncSource(Exec exec, Place place, String location) implements CopySource {
+    private static final String INTERRUPTED =
+            "its last sync is still running or was interrupted, so files may be missing or from different times";
+
     private RsyncCopy files() {
         return new RsyncCopy(exec, Destination.parse(location));
     }
@@ -36,35 +39,59 @@ record RsyncSource(Exec exec, Place place, String location) implements CopySourc
 
     @Override
     public Check check(Copy copy, Call call) throws HostException {
-        if (!copy.manifest().complete()) {
-            return new Check(
-                    List.of(
-                            "its last sync is still running or was interrupted, so files are missing or from different times"),
-                    List.of());
+        CopyManifest manifest = copy.manifest();
+        if (!manifest.complete()) {
+            return new Check(List.of(INTERRUPTED), List.of());
         }
         try (ScratchDirectory scratch = ScratchDirectory.create()) {
-            List<String> defects = new ArrayList<>();
-            fetchMetadata(copy, scratch.path(), call)
-                    .forEach(file -> defects.add(RsyncCopy.META + "/" + file + " is missing or damaged"));
-            Path expected = scratch.path().resolve(RsyncCopy.META).resolve(RsyncCopy.FILE_LIST);
-            if (!copy.manifest().checksums().containsKey(RsyncCopy.FILE_LIST) || Files.notExists(expected)) {
-                return new Check(defects, List.of("it has no list of its files, so they were not checked"));
+            List<String> damaged = fetchMetadata(copy, scratch.path(), call);
+            Path metadata = scratch.path().resolve(RsyncCopy.META);
+            Check files = damaged.isEmpty()
+                    ? checkFiles(manifest, metadata, call)
+                    : new Check(
+                            damaged.stream()
+                                    .map(file -> RsyncCopy.META + "/" + file + " is missing or damaged")
+                                    .toList(),
+                            List.of());
+            if (RunFiles.read(metadata.resolve(RsyncCopy.BEGUN))
+                    .equals(manifest.takenAt().toString())) {
+                return files;
             }
-            Path actual = scratch.path().resolve("actual");
-            files().list(actual, call);
-            onlyIn(expected, actual, call)
-                    .ifPresent(files -> defects.add("files are missing or were changed after the sync: " + files));
-            return new Check(
-                    defects,
-                    defects.isEmpty()
-                            ? onlyIn(actual, expected, call)
-                                    .map(files ->
-                                            "it has files that the last sync did not copy, which are restored too: "
-                                                    + files)
-                                    .stream()
-                                    .toList()
-                            : List.of());
+            return files.defects().isEmpty() && files.remarks().isEmpty()
+                    ? new Check(List.of(), List.of("a later sync did not finish, but has not replaced any file"))
+                    : new Check(
+                            Stream.concat(Stream.of(INTERRUPTED), files.defects().stream())
+                                    .toList(),
+                            files.remarks());
         }
+    }
+
+    private Check checkFiles(CopyManifest manifest, Path metadata, Call call) throws HostException {
+        if (!manifest.checksums().containsKey(RsyncCopy.FILE_LIST)) {
+            return new Check(List.of(), List.of("it has no list of its files, so they were not checked"));
+        }
+        Path expected = metadata.resolve(RsyncCopy.FILE_LIST);
+        Path actual = metadata.resolveSibling("actual");
+        files().list(actual, call);
+        Optional<String> missing = onlyIn(expected, actual, call);
+        if (missing.isPresent()) {
+            return new Check(List.of("files are missing or were changed after the sync: " + missing.get()), List.of());
+        }
+        if (!manifest.checksums().containsKey(RsyncCopy.FILE_SUMS)) {
+            return new Check(List.of(), List.of("it has no checksums, so only names, sizes and times were checked"));
+        }
+        Path sums = metadata.resolve(RsyncCopy.FILE_SUMS);
+        files().listSums(actual, call);
+        Optional<String> corrupt = onlyIn(sums, actual, call);
+        return corrupt.isPresent()
+                ? new Check(List.of("files have the wrong checksum: " + corrupt.get()), List.of())
+                : new Check(
+                        List.of(),
+                        onlyIn(actual, sums, call)
+                                .map(files -> "it has files that the last sync did not copy, which are restored too: "
+                                        + files)
+                                .stream()
+                                .toList());
     }
 
     /** Returns the files that do not match the manifest, and discards them. */
@@ -88,7 +115,7 @@ record RsyncSource(Exec exec, Place place, String location) implements CopySourc
         Exec.Output output = exec.pipe(
                 call,
                 List.of("comm", "-23", list.toString(), other.toString()),
-                List.of("sed", "-n", "1,5{s/\\t[^\\t]*$//;p};$="));
+                List.of("sed", "-n", "1,5{s/\\t.*//;p};$="));
         if (!output.ok()) {
             throw new HostException(
                     "cannot compare the lists of files: " + output.err().strip());
@@ -102,10 +129,12 @@ record RsyncSource(Exec exec, Place place, String location) implements CopySourc
 
     @Override
     public void restore(Copy copy, CopySource.Target target, Call call) throws HostException {
-        Path into = target.root().resolve(copy.manifest().directory());
-        exec.need(call, "mkdir", "-p", into.toString());
-        files().download(into, target.options(), call);
         try (ScratchDirectory scratch = ScratchDirectory.create()) {
+            Path before = scratch.path().resolve("before");
+            Path after = scratch.path().resolve("after");
+            files().list(before, call);
+            files().download(target.directory(copy.manifest().directory()), target.options(), call);
+            files().list(after, call);
             fetchMetadata(copy, scratch.path(), call);
             Path secrets = scratch.path().resolve(RsyncCopy.META).resolve(RsyncCopy.SECRETS);
             for (Volume volume : copy.manifest().group().volumes()) {
@@ -117,9 +146,10 @@ record RsyncSource(Exec exec, Place place, String location) implements CopySourc
                         secrets.resolve(volume.name()),
                         place.root(target.group().name(), home.name()).resolve(".sfo"));
             }
-        }
-        if (!find(call).equals(List.of(copy))) {
-            throw new HostException("a sync has written to " + location + " during the restore; disable that service");
+            if (onlyIn(before, after, call).isPresent() || !find(call).equals(List.of(copy))) {
+                throw new HostException(
+                        "a sync has written to " + location + " during the restore; disable that service");
+            }
         }
     }
 }

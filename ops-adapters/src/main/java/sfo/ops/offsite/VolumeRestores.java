@@ -1,5 +1,6 @@
 package sfo.ops.offsite;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -146,8 +147,13 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, String appliance) 
 
     @Override
     public long lunBytes(String group, Lun lun) throws HostException {
-        Path file = place.root(group, lun.volume()).resolve(lun.path());
-        return Files.isRegularFile(file) ? file.toFile().length() : 0;
+        Path root = place.root(group, lun.volume());
+        Path file = root.resolve(lun.path());
+        try {
+            return Files.isRegularFile(file) && file.toRealPath().startsWith(root.toRealPath()) ? Files.size(file) : 0;
+        } catch (IOException e) {
+            throw new HostException("cannot inspect " + file + ": " + e, e);
+        }
     }
 
     @Override
@@ -161,14 +167,19 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, String appliance) 
     }
 
     @Override
-    public void finish(String group, String volume, boolean resumeSync) throws HostException {
+    public void finish(String group, String volume, List<SiteCopies.Copy> takenOver) throws HostException {
         RestoreMark copied = RestoreMark.read(place.root(group, volume))
                 .orElseThrow(() -> new HostException("volume " + volume + " has not been restored"));
         mark(
                 group,
                 volume,
                 new RestoreMark(
-                        copied.origin(), resumeSync ? copied.copies() : List.of(), SiteCopies.Content.FINISHED));
+                        copied.origin(),
+                        takenOver.stream()
+                                .map(copy -> copy.manifest().digest())
+                                .filter(copied.copies()::contains)
+                                .toList(),
+                        SiteCopies.Content.FINISHED));
     }
 
     /** The warning for a mounted volume whose restore has not finished. */

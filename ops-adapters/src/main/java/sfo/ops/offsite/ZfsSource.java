@@ -107,6 +107,7 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
             if (volume.hasPool()
                     && path.equals(child)
                     && local.isThere(name.substring(0, name.lastIndexOf('/')), call)) {
+                target.directory(path);
                 local.needFree(call, "zfs", "rename", received, name);
                 mount(name, call);
             } else {
@@ -141,9 +142,8 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
         }
         List<String> options = new ArrayList<>(target.options());
         options.addAll(List.of("--remove-source-files", "--no-inc-recursive"));
-        exec.need(call, "mkdir", "-p", target.root().resolve(path).toString());
-        new RsyncCopy(exec, Destination.parse(from.toString()))
-                .download(target.root().resolve(path), options, call);
+
+        new RsyncCopy(exec, Destination.parse(from.toString())).download(target.directory(path), options, call);
         destroy(received, call);
     }
 

@@ -5,18 +5,36 @@ import static sfo.ops.Sandbox.call;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Retention;
 import sfo.protocol.model.AutoService.Selection;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AutoServices;
 
 /** Auto-service definitions for tests, and the resource that enables them. */
 public final class Services {
     static final String GROUP = "g1";
+    public static final GroupDefinition DEFINITION = new GroupDefinition(
+            GROUP,
+            1,
+            "a",
+            List.of("a", "b"),
+            List.of(),
+            List.of(new Volume(
+                    "tank",
+                    128L << 20,
+                    Volume.FileSystem.BTRFS,
+                    Volume.Mode.SYNCHRONOUS,
+                    Volume.LinkLoss.SOLO,
+                    1,
+                    Map.of())),
+            List.of());
 
     private Services() {}
 

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,15 +38,16 @@ import sfo.testing.LongTest;
 @HostTest
 @LongTest
 class RoundTripTest extends Sandbox {
-    private static final Volume TANK = new Volume(
-            "tank", 128L << 20, Volume.FileSystem.BTRFS, Volume.Mode.SYNCHRONOUS, Volume.LinkLoss.SOLO, 1, Map.of());
+    private static final Volume TANK = Services.DEFINITION.volumes().get(0);
     /** Stands in for ssh. The login {@code backup} is unprivileged. */
     private static final String SHELL = """
     #!/bin/sh
     case " $* " in *" -l backup "*) user="setpriv --reuid=34 --regid=34 --clear-groups";; esac
-    while [ "$1" != vault ]; do shift; done
+    only=$(cat "${0%/*}/restriction" 2>/dev/null)
+            while [ "$1" != vault ]; do shift; done
     shift
-    exec $user sh -c "$*"
+            [ -z "$only" ] || SSH_ORIGINAL_COMMAND="$*" exec $user rrsync $only "${0%/*}/vault"
+            exec $user sh -c "$*"
     """;
 
     private volatile String failing = "nothing";
@@ -57,8 +58,7 @@ class RoundTripTest extends Sandbox {
                     .toList());
     private final VolumeRestores restores = new VolumeRestores(exec, new Zfs(exec, List.of()), place("new"), "c");
     private final String vault = dir + "/vault/copy";
-    private GroupDefinition group =
-            new GroupDefinition("g1", 1, "a", List.of("a", "b"), List.of(), List.of(TANK), List.of());
+    private GroupDefinition group = Services.DEFINITION;
 
     private MountedVolumes place(String name) {
         return new MountedVolumes(exec, (g, v) -> dir.resolve(name), (g, v) -> Optional.empty());
@@ -77,7 +77,7 @@ class RoundTripTest extends Sandbox {
     cd old; echo hash-5e1 >.sfo/private/passdb.tdb
     echo one >data/file; chown 1234:99 data/file; setfacl -m u:77:rw data/file; ln data/file data/hard
     ln -s /etc/passwd data/link; echo odd >"$(printf 'data/a\\n\\377 b')"
-    truncate -s 1G luns/vm; echo end >>luns/vm
+    truncate -s 150M luns/vm; echo end >>luns/vm; touch -d 2021-01-01 luns/vm
     """);
         Files.setAttribute(dir.resolve("old/data/file"), "user:DosStream.notes", new byte[] {7});
     }
@@ -171,9 +171,13 @@ class RoundTripTest extends Sandbox {
         sync("old", service(vault));
         failing = "--stats";
         assertThatThrownBy(() -> sync("old", service(vault))).isInstanceOf(HostException.class);
-        assertThat(defects()).singleElement().asString().contains("interrupted");
+        assertThat(defects()).isEmpty();
+        sh("echo second >old/data/file");
+        failing = "--checksum";
+        assertThatThrownBy(() -> sync("old", service(vault))).isInstanceOf(HostException.class);
+        assertThat(defects()).first().asString().contains("interrupted");
         assertThatThrownBy(() -> restores.find("g2", vault, call())).hasMessageContaining("sfo restore g1");
-        sh("sed -i s/false/true/ vault/copy/.sfo/copy/manifest.json");
+        sh("sed -i s/true/false/ vault/copy/.sfo/copy/manifest.json");
         assertThatThrownBy(() -> find(vault)).hasMessageContaining("checksum");
         sh("rm -r vault/copy/.sfo/copy");
         assertThatThrownBy(() -> find(vault)).hasMessageContaining("0.2.0");
@@ -202,8 +206,51 @@ class RoundTripTest extends Sandbox {
         sh("touch new/data/.file.partial");
         restores.restore(group, TANK, copies, call());
         assertThat(dir.resolve("new/data/.file.partial")).doesNotExist();
-        restores.finish("g1", "tank", true);
+        restores.finish("g1", "tank", copies);
         assertThat(sync("new", service(vault))).startsWith("0 files copied");
         assertThatThrownBy(() -> sync("old", service(vault))).hasMessageContaining("sfo auto adopt");
+    }
+
+    @Test
+    void findsChangedContentWithTheSameSizeAndTime() throws HostException {
+        sync("old", service(vault));
+        sync("old", service(vault));
+        sh(
+                "cd vault/copy; for f in luns/vm data/a*; do printf X | dd of=\"$f\" conv=notrunc; touch -r \"../../old/$f\" \"$f\"; done");
+        assertThat(defects()).singleElement().asString().contains("luns/vm", "2 in all");
+    }
+
+    @Test
+    void copiesASecondWriteWithinTheSameSecond() throws HostException {
+        long second = Instant.now().getEpochSecond();
+        for (int version = 1; version <= 2; version++) {
+            sh("echo %d >old/data/file; touch -d @%d.%1$d old/data/file".formatted(version, second));
+            sync("old", service(vault));
+        }
+        assertThat(Path.of(vault, "data/file")).hasContent("2");
+        assertThat(defects()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"vault,-wo", "backup@vault,-no-lock"})
+    void syncsWithAKeyThatIsRestrictedToRsync(String login, String restriction) throws HostException {
+        assumeTrue(Exec.find("rrsync").isPresent());
+        sh("printf %s " + restriction + " >restriction");
+        sync("old", service(login + ":/copy"));
+        sh("echo second >old/data/file");
+        sync("old", service(login + ":/copy"));
+        assertThat(defects()).isEmpty();
+        assertThat(sh("cat vault/copy/.sfo/deleted/*/data/file").strip()).isEqualTo("one");
+        restores.restore(group, TANK, find(vault), call());
+        assertThat(sh("stat -c %u new/data/file").strip()).isEqualTo("1234");
+    }
+
+    @Test
+    void followsNoLinkOutOfTheVolume() {
+        sh("ln -s ../old new/link");
+        CopySource.Target target = new CopySource.Target(group, TANK, dir.resolve("new"), List.of());
+        for (String path : List.of("link/data", "./.sfo")) {
+            assertThatThrownBy(() -> target.directory(path)).isInstanceOf(HostException.class);
+        }
     }
 }

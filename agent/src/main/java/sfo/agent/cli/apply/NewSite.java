@@ -182,7 +182,7 @@ public final class NewSite {
                     .ifPresent(path -> devices.put(member, path));
         }
         Entry entry = GroupExport.of(volume).put("size", sizes.getOrDefault(volume.name(), ""));
-        if (entry.values.remove("backing") != null) {
+        if (entry.values.remove("backing") != null || !(volume.hasManagedMirror() || volume.bySnapshots())) {
             chosen.stream()
                     .filter(member -> !devices.containsKey(member))
                     .forEach(member -> unplaced.add("--backing " + volume.name() + ":" + member + "=PATH"));

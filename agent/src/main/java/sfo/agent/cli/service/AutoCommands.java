@@ -317,8 +317,9 @@ final class AutoCommands extends CommandGroup {
                                     answer.exit(),
                                     answer.text()
                                             + keepsDeleted(service)
-                                                    .map(kept -> "\nThe destination keeps " + kept
-                                                            + ". It needs room for each version, also of a LUN.")
+                                                    .map(
+                                                            kept -> "\nThe destination keeps " + kept
+                                                                    + ". Each run keeps a whole version of every changed file and LUN.")
                                                     .orElse(""),
                                     answer.reasons(),
                                     answer.body())

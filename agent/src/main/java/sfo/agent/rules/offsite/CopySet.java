@@ -3,7 +3,6 @@ package sfo.agent.rules.offsite;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -30,14 +29,17 @@ public record CopySet(List<CopyManifest> copies) {
 
     /** Whether the copy belongs to an earlier volume, or to another group of the same name. */
     public boolean isForeign(CopyManifest other) {
-        return copies.stream()
-                .anyMatch(copy -> Stream.of(
-                                copy.service().volume(), other.service().volume())
-                        .anyMatch(volume -> copy.volumeIds().containsKey(volume)
-                                && other.volumeIds().containsKey(volume)
-                                && !Objects.equals(
-                                        copy.volumeIds().get(volume),
-                                        other.volumeIds().get(volume))));
+        return copies.stream().anyMatch(copy -> {
+            // The newer copy's volume may have been created again since the older copy was taken.
+            String volume = (copy.takenAt().isBefore(other.takenAt()) ? copy : other)
+                    .service()
+                    .volume();
+            return Stream.of(copy, other)
+                            .flatMap(each -> Stream.ofNullable(each.volumeIds().get(volume)))
+                            .distinct()
+                            .count()
+                    > 1;
+        });
     }
 
     private boolean hasVolume(String volume) {

@@ -212,4 +212,36 @@ class ApplyPlanTest {
                         .id())
                 .isGreaterThan(before.id());
     }
+
+    @Test
+    void copyOptionsAreExportedAndKeptIfOmitted() throws IOException {
+        String file = BARE
+                + "volumes = [ { name = tank, size = 1G } ]\nauto-services = [ { name = c, kind = sync, at = \"@daily\", to = /b, delete = true %s } ]";
+        GroupDefinition group = apply(file.formatted(", keep-deleted = 0, secrets = true"));
+
+        assertThat(GroupExport.hocon(GroupExport.of(group))).contains("keep-deleted = 0", "secrets = true");
+        assertThat(plan(file.formatted("")).steps()).isEmpty();
+        assertThat(plan(file.formatted(", secrets = false")).steps().toString())
+                .contains("--keep-deleted=0", "--no-secrets");
+    }
+
+    @Test
+    void aRestoreOnOtherAppliancesCreatesOnlyTheGroupAndItsVolumes() throws IOException {
+        GroupDefinition old = plan(FULL).draft;
+        NewSite site = picocli.CommandLine.populateCommand(
+                new NewSite(), "--nic=w=eno1", "--address=10.9.0.1/24", "--backing=w=/dev/sdz");
+        List<String> pair = List.of("b", "w");
+        ApplyPlan plan = plan(GroupExport.hocon(site.file(old, Optional.empty(), "w", pair, pair)));
+
+        assertThat(plan.differences()).extracting(Difference::object).containsExactly("group g1", "volume tank");
+        assertThat(plan.steps().toString())
+                .contains(
+                        "--home=w",
+                        "--nic=b=eth1,spare",
+                        "--nic=w=eno1",
+                        "--address=10.9.0.1/24",
+                        "--backing=w=/dev/sdz",
+                        "--fs=btrfs")
+                .doesNotContain("10.77", "--lease", "--witness");
+    }
 }

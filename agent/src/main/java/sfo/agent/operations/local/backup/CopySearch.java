@@ -79,7 +79,9 @@ final class CopySearch {
     }
 
     private void incomplete(String text) {
-        findings.add(ReasonCode.COPY_INCOMPLETE.blocks(
-                text, "name another copy with --from, or restore what is there with --accept-loss"));
+        findings.add(
+                ReasonCode.COPY_INCOMPLETE.blocks(
+                        text,
+                        "if the volume has another copy, name that one in the first --from; or restore what is there with --accept-loss"));
     }
 }

@@ -168,10 +168,16 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
                 whole,
                 () -> whole.users().isEmpty() || !isUnused(planned)
                         ? completedFuture(Answer.done(""))
-                        : access.prerequisites.unlessFound(
-                                bare.withUsers(whole.users()),
-                                ReasonCode.ACCOUNT_DIFFERS,
-                                () -> completedFuture(Answer.done(""))));
+                        : access.prerequisites
+                                .unlessFound(
+                                        bare.withUsers(whole.users()),
+                                        ReasonCode.ACCOUNT_DIFFERS,
+                                        () -> completedFuture(Answer.done("")))
+                                // A restore must be able to continue after a failover.
+                                .thenApply(
+                                        answer -> answer.reasons().stream().anyMatch(ReasonCode.ACCOUNT_DIFFERS::isOf)
+                                                ? answer
+                                                : Answer.done("")));
     }
 
     private static GroupDefinition withResources(GroupDefinition group, GroupDefinition copied) {
@@ -278,7 +284,10 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
 
     @Override
     public CompletionStage<Answer> finish(
-            SiteRestoreOperations.Source source, boolean startJobs, Requests.Operator by) {
+            SiteRestoreOperations.Source source,
+            boolean startJobs,
+            List<SiteCopies.Copy> takenOver,
+            Requests.Operator by) {
         String name = source.group().name();
         Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         return onHost(() -> {
@@ -296,7 +305,7 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
             if (answer.exit() == ExitCode.DONE) {
                 Durable.delete(begun.resolve(name));
                 for (Volume volume : source.group().volumes()) {
-                    host().finish(name, volume.name(), startJobs && source.complete());
+                    host().finish(name, volume.name(), takenOver);
                 }
             }
             return answer;

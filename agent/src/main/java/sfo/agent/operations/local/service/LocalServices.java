@@ -122,7 +122,11 @@ public final class LocalServices implements ServiceOperations {
                 group,
                 change,
                 now -> access.change(
-                        group, change, "auto-service " + name + " was changed; this applies from its next run", by));
+                        group,
+                        change,
+                        "auto-service " + name
+                                + " was changed; this applies from its next run, and not to snapshots that it has already sent",
+                        by));
     }
 
     /** Runs the service even if it is disabled. */

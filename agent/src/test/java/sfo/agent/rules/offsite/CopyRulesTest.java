@@ -1,0 +1,138 @@
+package sfo.agent.rules.offsite;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import sfo.agent.rules.readiness.Prerequisites;
+import sfo.protocol.control.Views;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.CopyManifest;
+import sfo.protocol.model.Feature;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Lun;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.Volume;
+
+class CopyRulesTest {
+    private static final Lun LUN = new Lun(1, "docs", "luns/vm-1", 16 << 20, "12345678");
+    private static final GroupDefinition GROUP = new GroupDefinition(
+                    "g1",
+                    1,
+                    "a",
+                    List.of("a", "b"),
+                    List.of(),
+                    List.of(volume("tank"), volume("docs")),
+                    List.of(new Share("s", Share.Protocol.SMB, "docs", "data", false, false, List.of(), 1, Map.of())))
+            .withTargets(targets(LUN));
+
+    private static Volume volume(String name) {
+        return new Volume(
+                name, 1 << 30, Volume.FileSystem.BTRFS, Volume.Mode.SYNCHRONOUS, Volume.LinkLoss.SOLO, 1, Map.of());
+    }
+
+    private static List<IscsiTarget> targets(Lun lun) {
+        return List.of(new IscsiTarget("vm", IscsiTarget.iqn("g1", "vm"), 1, List.of(lun), List.of(), List.of()));
+    }
+
+    private static AutoService sync(String volume, String path, String to) {
+        return new AutoService(
+                "copy",
+                AutoService.Kind.SYNC,
+                volume,
+                "@daily",
+                "UTC",
+                AutoService.Retention.NONE,
+                path,
+                to,
+                to.startsWith("/"),
+                AutoService.Selection.NONE,
+                true,
+                Instant.EPOCH);
+    }
+
+    private static CopyManifest copy(GroupDefinition group, String volume, String path, int second, int idOfDocs) {
+        return new CopyManifest(
+                group,
+                sync(volume, path, "/b"),
+                Instant.ofEpochSecond(second),
+                Map.of("tank", new UUID(0, 0), "docs", new UUID(1, idOfDocs)),
+                true,
+                true,
+                true,
+                Map.of(),
+                Map.of());
+    }
+
+    private static Views.SurveyView survey(List<String> features) {
+        return new Views.SurveyView("b", List.of(), List.of(), false, List.of("a"), List.of(), features);
+    }
+
+    @Test
+    void whatNoCopyHasIsALossAndIsNotServed() {
+        CopySet onlyTank = new CopySet(List.of(copy(GROUP, "tank", "", 1, 1)));
+        assertThat(onlyTank.losses()).hasSize(1);
+        assertThat(onlyTank.restorable().volumes()).containsExactly(volume("tank"));
+        assertThat(onlyTank.restorable().shares()).isEmpty();
+
+        CopySet withoutLuns = new CopySet(List.of(copy(GROUP, "tank", "", 1, 1), copy(GROUP, "docs", "data", 1, 1)));
+        assertThat(withoutLuns.losses()).singleElement().asString().contains("vm/1");
+        assertThat(withoutLuns.restorable().shares()).isEqualTo(GROUP.shares());
+        assertThat(withoutLuns.restorable().targets()).isEmpty();
+    }
+
+    @Test
+    void aLunHasTheSizeAtWhichItWasCopied() {
+        CopySet set = new CopySet(List.of(
+                copy(GROUP.withTargets(targets(LUN.withBytes(32 << 20))), "tank", "", 2, 1),
+                copy(GROUP, "docs", "", 1, 1)));
+        assertThat(set.losses()).isEmpty();
+        assertThat(set.restorable().targets()).isEqualTo(targets(LUN));
+    }
+
+    @Test
+    void theCopyOfAnEarlierVolumeIsForeignButThatOfALaterOneIsNot() {
+        CopySet set = new CopySet(List.of(copy(GROUP, "tank", "", 2, 2)));
+        assertThat(set.isForeign(copy(GROUP, "docs", "", 1, 1))).isTrue();
+        assertThat(set.isForeign(copy(GROUP, "docs", "", 3, 3))).isFalse();
+    }
+
+    @Test
+    void checkSuggestsKeepingDeletedFilesOnlyWhereThatWouldBeAccepted() {
+        AutoService earlier = sync("tank", "", "/b");
+        GroupDefinition before = GROUP.withServices(List.of(earlier));
+        GroupDefinition after = GROUP.withServices(List.of(earlier.withNewDefaults()));
+        assertThat(CopyAdvice.forCheck(before, List.of(survey(Feature.supported()))))
+                .singleElement()
+                .extracting(Reason::mend)
+                .asString()
+                .endsWith("sfo auto set g1 copy --keep-deleted 30");
+        assertThat(CopyAdvice.forCheck(after, List.of(survey(Feature.supported()))))
+                .isEmpty();
+        assertThat(CopyAdvice.forCheck(before, List.of(survey(List.of())))).isEmpty();
+        assertThat(Prerequisites.toVote(before, survey(List.of()))).isEmpty();
+        assertThat(Prerequisites.toVote(after, survey(List.of()))).isPresent();
+    }
+
+    @Test
+    void anEarlierServiceKeepsItsStoredFormAndItsSecrets() {
+        AutoService earlier = sync("tank", "", "btrfs:///b");
+        assertThat(Json.text(earlier)).doesNotContain("keepDeleted", "ecrets");
+        assertThat(Json.read(Json.text(earlier), AutoService.class).copiesSecrets())
+                .isTrue();
+        assertThat(Json.read(Json.text(earlier.withNewDefaults()), AutoService.class)
+                        .copiesSecrets())
+                .isFalse();
+        assertThatThrownBy(() -> sync("tank", "", "zfs:///p/b").withCopyOptions(Optional.empty(), Optional.of(false)))
+                .isInstanceOf(Invalid.class);
+    }
+}
