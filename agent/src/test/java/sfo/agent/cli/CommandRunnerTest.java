@@ -634,7 +634,9 @@ class CommandRunnerTest {
                 true,
                 AutoService.Selection.NONE,
                 true,
-                FakeOperations.NOW);
+                FakeOperations.NOW,
+                Optional.of(30),
+                Optional.empty());
         AutoService cold = new AutoService(
                 "cold",
                 AutoService.Kind.TIER,

@@ -13,6 +13,7 @@ import sfo.testing.LongTest;
 /** A ZFS volume with a child dataset is rebuilt from its stream. */
 @LongTest
 class ZfsSiteRestoreIT extends Scenario {
+    private static final String DESCRIBE_LARGE = "cd " + TANK + "; stat -c '%U %a %Y' large; md5sum large";
     private static final String LOGIN = "-Ualice%secret-8c1f0";
 
     @Test
@@ -20,7 +21,7 @@ class ZfsSiteRestoreIT extends Scenario {
         startPair();
         cluster.createGroup();
         a.sfo.must("cdp create demo/tank --size 128M --fs zfs");
-        a.sh("cd %s; mkdir files; truncate -s 128M pool; zpool create -o cachefile=none -m none back $PWD/pool"
+        a.sh("cd %s; mkdir files; truncate -s 256M pool; zpool create -o cachefile=none -m none back $PWD/pool"
                 .formatted(vault));
         a.sh("zfs create demo.tank/home; umask 077; echo secret-8c1f0 >/run/password");
         HostFiles.writeLetter(a, "data");
@@ -32,6 +33,9 @@ class ZfsSiteRestoreIT extends Scenario {
                 .contains("COPY-HAS-SECRETS");
         a.sfo.must("auto run stream");
         a.sh("cd " + TANK + "/data; ln letter hard; chown alice letter");
+        // This file takes more than half of the pool.
+        String large =
+                a.sh("cd " + TANK + "; head -c 50000001 /dev/urandom >large; chown alice large; " + DESCRIBE_LARGE);
         a.sfo.must("auto run stream");
         a.sfo.must("cdp create demo/docs --zfs own/docs");
         HostFiles.writeLetter(a, "../docs/data");
@@ -70,6 +74,8 @@ class ZfsSiteRestoreIT extends Scenario {
                         .smb("s", "get letter -", "-E", LOGIN)
                         .out())
                 .isEqualTo(HostFiles.LETTER);
+        assertThat(a.sh(DESCRIBE_LARGE)).isEqualTo(large);
+        a.sh("rm " + TANK + "/large");
         a.sfo.must("auto adopt demo stream -y");
         a.sfo.must("auto run stream");
     }

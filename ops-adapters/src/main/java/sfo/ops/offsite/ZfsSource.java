@@ -9,11 +9,12 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies.Check;
 import sfo.ops.api.SiteCopies.Copy;
+import sfo.ops.autoservice.ManifestProperties;
 import sfo.ops.autoservice.RsyncCopy;
 import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.autoservice.StateSecrets;
 import sfo.ops.exec.Exec;
-import sfo.ops.volume.fs.ManifestProperties;
+import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.PoolVolume;
 import sfo.ops.volume.fs.Zfs;
@@ -45,7 +46,7 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
     @Override
     public List<Copy> find(Call call) throws HostException {
         for (String snapshot : snapshots(call)) {
-            Optional<String> manifest = new ManifestProperties(there(), dataset() + "@" + snapshot).read(call);
+            Optional<String> manifest = new ManifestProperties(there()::need, dataset() + "@" + snapshot).read(call);
             if (manifest.isPresent()) {
                 return List.of(new Copy(location, snapshot, CopyManifest.parse(manifest.get())));
             }
@@ -97,6 +98,28 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
         for (String child : children) {
             destroy(root + "/" + child, call); // Left by an interrupted restore.
         }
+        // The files of an interrupted attempt would leave no room for the stream.
+        exec.need(
+                call,
+                "find",
+                target.root().toString(),
+                "-mindepth",
+                "1",
+                "-maxdepth",
+                "1",
+                "!",
+                "-name",
+                ".sfo",
+                "!",
+                "-name",
+                ".zfs",
+                "-exec",
+                "rm",
+                "-rf",
+                "--one-file-system",
+                "--preserve-root=all",
+                "{}",
+                "+");
         local.need(call, "zfs", "create", "-o", "mountpoint=none", staging);
         receive(dataset(), copy, received, call);
         moveFiles(received, "", target, call);
@@ -140,6 +163,8 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
         if (path.isEmpty()) {
             StateSecrets.copy(from.resolve(".sfo"), target.root().resolve(".sfo"));
         }
+        RunFiles.delete(from.resolve(".sfo")); // Its links would keep the LUNs' space in use.
+        new LargeFiles(exec, from, target.directory(path)).moveContents(call);
         List<String> options = new ArrayList<>(target.options());
         options.addAll(List.of("--remove-source-files", "--no-inc-recursive"));
 

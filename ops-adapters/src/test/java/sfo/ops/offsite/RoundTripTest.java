@@ -53,7 +53,9 @@ class RoundTripTest extends Sandbox {
     private volatile String failing = "nothing";
     private final Exec exec = new Exec(argv -> argv.contains(failing)
             ? List.of("false")
-            : argv.stream()
+            : Stream.concat(
+                            Stream.of("env", "RSYNC_CONNECT_PROG=rsync --daemon --config=" + dir + "/rsyncd.conf"),
+                            argv.stream())
                     .map(word -> word.replaceFirst("^(--rsh=)?ssh\\b", "$1" + dir + "/ssh"))
                     .toList());
     private final VolumeRestores restores = new VolumeRestores(exec, new Zfs(exec, List.of()), place("new"), "c");
@@ -71,6 +73,7 @@ class RoundTripTest extends Sandbox {
         Files.writeString(dir.resolve("ssh"), SHELL);
         sh("""
     chmod 755 . ssh
+                printf '%s\\n' "log file = $PWD/log" uid=0 gid=0 [vault] "path = $PWD/vault" 'read only = no' >rsyncd.conf
     for v in old new vault; do truncate -s 128M $v.img; mkfs.btrfs -q $v.img; mkdir $v; mount -o loop $v.img $v; done
     mkdir -p vault/copy new/.sfo new/data old/data/empty old/luns old/.sfo/private
     chown 34:34 vault/copy
@@ -252,5 +255,17 @@ class RoundTripTest extends Sandbox {
         for (String path : List.of("link/data", "./.sfo")) {
             assertThatThrownBy(() -> target.directory(path)).isInstanceOf(HostException.class);
         }
+    }
+
+    @Test
+    void restoresFromAnRsyncDaemon() throws HostException {
+        String daemon = "rsync://localhost/vault/copy";
+        sync("old", service(daemon));
+        sh("echo second >old/data/file");
+        sync("old", service(daemon));
+        assertThat(sh("cat vault/copy/.sfo/deleted/*/data/file").strip()).isEqualTo("one");
+        assertThat(restores.check(find(daemon).get(0), call())).isEqualTo(new SiteCopies.Check(List.of(), List.of()));
+        restores.restore(group, TANK, find(daemon), call());
+        assertThat(sh("rsync -naHAXicO --delete --exclude=/.s* old/ new/")).isEmpty();
     }
 }

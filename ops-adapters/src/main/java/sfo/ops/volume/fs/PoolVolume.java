@@ -10,6 +10,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.autoservice.ManifestProperties;
 import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.CopyManifest;
@@ -159,7 +160,7 @@ public final class PoolVolume implements SnapshotVolume {
 
     @Override
     public void describeSent(String name, CopyManifest manifest, Destination to, Call call) throws HostException {
-        new ManifestProperties(at(to), to.text() + "@" + name).write(manifest.text(), call);
+        new ManifestProperties(at(to)::need, to.text() + "@" + name).write(manifest.text(), call);
     }
 
     @Override

@@ -1,4 +1,4 @@
-package sfo.ops.volume.fs;
+package sfo.ops.autoservice;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -17,13 +17,19 @@ import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Invalid;
 
 /** Stores a copy's manifest in user properties of a received ZFS snapshot, where it can be read without a mount. */
-public record ManifestProperties(Zfs zfs, String snapshot) {
+public record ManifestProperties(Commands host, String snapshot) {
+    /** Runs a command on the snapshot's host, and returns its output. */
+    @FunctionalInterface
+    public interface Commands {
+        String need(Call call, String... words) throws HostException;
+    }
+
     private static final String PROPERTY = "sfo:manifest";
     /** A property holds less than 8 KiB. */
     private static final int PART = 4000;
 
     /** Sets the number of parts last, so that an interrupted write leaves no manifest. */
-    void write(String manifest, Call call) throws HostException {
+    public void write(String manifest, Call call) throws HostException {
         ByteArrayOutputStream packed = new ByteArrayOutputStream();
         try (OutputStream out = new GZIPOutputStream(packed)) {
             out.write(manifest.getBytes(StandardCharsets.UTF_8));
@@ -33,25 +39,30 @@ public record ManifestProperties(Zfs zfs, String snapshot) {
         String text = Base64.getEncoder().withoutPadding().encodeToString(packed.toByteArray());
         int parts = (text.length() + PART - 1) / PART;
         for (int i = 0; i < parts; i++) {
-            zfs.set(
-                    PROPERTY + "." + i,
-                    text.substring(i * PART, Math.min(text.length(), (i + 1) * PART)),
-                    snapshot,
-                    call);
+            set(PROPERTY + "." + i, text.substring(i * PART, Math.min(text.length(), (i + 1) * PART)), call);
         }
-        zfs.set(PROPERTY, String.valueOf(parts), snapshot, call);
+        set(PROPERTY, String.valueOf(parts), call);
     }
 
     public Optional<String> read(Call call) throws HostException {
-        String parts = zfs.get(PROPERTY, snapshot, call);
+        String parts = get(PROPERTY, call);
         if (!parts.matches("\\d{1,3}")) {
             return Optional.empty();
         }
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < Integer.parseInt(parts); i++) {
-            text.append(zfs.get(PROPERTY + "." + i, snapshot, call));
+            text.append(get(PROPERTY + "." + i, call));
         }
         return Optional.of(unpack(text.toString()));
+    }
+
+    private void set(String property, String value, Call call) throws HostException {
+        host.need(call, "zfs", "set", property + "=" + value, snapshot);
+    }
+
+    private String get(String property, Call call) throws HostException {
+        return host.need(call, "zfs", "get", "-H", "-o", "value", property, snapshot)
+                .strip();
     }
 
     /** @throws Invalid if the text is damaged */
