@@ -8,7 +8,7 @@ import sfo.ops.server.RunFiles;
 
 /** A temporary directory that only its owner can read. */
 public record ScratchDirectory(Path path) implements AutoCloseable {
-    /** Replaces what an interrupted run left at the path. */
+    /** Creates an empty directory at the path, after deleting anything that is there. */
     public static ScratchDirectory at(Path path) throws HostException {
         RunFiles.delete(path);
         RunFiles.folder(path, "rwx------");

@@ -160,7 +160,7 @@ public final class LocalShares implements ShareOperations {
                         .thenCompose(answer -> answer));
     }
 
-    /** A failed rejoin needs attention, because a change on the domain controller cannot be rolled back. */
+    /** The answer to a failed domain join. A failed rejoin needs attention, because the controller may have changed the account. */
     private static Answer notJoined(GroupDefinition before, HostException why) {
         return before.domain().isEmpty()
                 ? Answer.of(

@@ -139,7 +139,7 @@ public final class LeaseMachine {
         }
     }
 
-    /** Stores that the owner of the known claim passes traffic only while a majority confirms it. */
+    /** Records that the current claim has a lease: its owner may serve only while a majority renews it. */
     public void bind() {
         if (context.journal().definition().filter(LeaseRules::binds).isPresent()
                 && !LeaseRules.isBound(context.journal())) {
