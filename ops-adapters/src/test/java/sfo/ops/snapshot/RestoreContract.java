@@ -201,7 +201,9 @@ abstract class RestoreContract extends Sandbox {
         restore("/");
         assertThat(dump()).isEqualTo(then);
         assertThat(root.resolve(".sfo/claim")).hasContent("new");
-        assertThat(onVolume("stat --printf %b data/sparse")).asInt().isLessThan(2048);
+        assertThat(onVolume("stat --cached=never --printf %b data/sparse"))
+                .asInt()
+                .isLessThan(2048);
         undo("/");
         assertThat(dump()).isEqualTo(now);
     }

@@ -24,6 +24,7 @@ public final class SparseFile implements AutoCloseable {
     private static final int PUNCH_HOLE_KEEP_SIZE = 3;
     private static final long FICLONE = 0x40049409L;
     private static final int AT_EMPTY_PATH = 0x1000;
+    private static final int AT_STATX_FORCE_SYNC = 0x2000;
     private static final int STATX_BLOCKS = 0x400;
     private static final int STATX_BYTES = 256;
     private static final int STX_BLOCKS_OFFSET = 48;
@@ -96,7 +97,8 @@ public final class SparseFile implements AutoCloseable {
     long dataBytes() throws IOException {
         long size = size();
         ByteBuffer status = ByteBuffer.allocate(STATX_BYTES).order(ByteOrder.nativeOrder());
-        if (descriptor < 0 || C.statx(descriptor, "", AT_EMPTY_PATH, STATX_BLOCKS, status.array()) != 0) {
+        if (descriptor < 0
+                || C.statx(descriptor, "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC, STATX_BLOCKS, status.array()) != 0) {
             return size;
         }
         long bytes = 0;
