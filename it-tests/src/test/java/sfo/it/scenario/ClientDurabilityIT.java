@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import sfo.it.cluster.Disk;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.client.StockClients;
@@ -15,6 +16,7 @@ import sfo.testing.SimulatedDisk;
 /** Client durability, and the advice to use it, on disks that forget unflushed writes. */
 @Tag("I4")
 @LongTest
+@Isolated
 class ClientDurabilityIT extends Scenario {
     private void save(String name) throws Exception {
         Path text = Files.writeString(cluster.folder().resolve("text"), name);

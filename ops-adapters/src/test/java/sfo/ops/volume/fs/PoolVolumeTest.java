@@ -16,6 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Isolated;
 import sfo.ops.Sandbox;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -33,6 +34,7 @@ import sfo.testing.HostTest;
 /** Snapshots, scrubs and streams of a real pool, by a real zfs-fuse, to another pool of the same host. */
 @HostTest
 @Execution(ExecutionMode.SAME_THREAD)
+@Isolated
 class PoolVolumeTest extends Sandbox {
     private static final String RECORD = "a record that is told from all others ";
     /** Runs its arguments. A receive hangs after 8 MiB, and signals that by creating the file $0. */
