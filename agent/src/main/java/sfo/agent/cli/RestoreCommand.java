@@ -69,6 +69,9 @@ final class RestoreCommand extends Subcommand {
             description = "Use the empty group, and any empty volumes, that you have created with the former names.")
     boolean intoEmpty;
 
+    @Option(names = "--wipe", description = "Erase existing data on the disks that --backing names.")
+    boolean wipe;
+
     @Option(names = "--accept-loss", description = "Restore what an incomplete or damaged copy has.")
     boolean acceptLoss;
 
@@ -212,8 +215,7 @@ final class RestoreCommand extends Subcommand {
         session().console.onDetach("sfo: detached; only the current step continues. To finish, repeat the command.");
         List<Supplier<Answer>> steps = new ArrayList<>();
         steps.add(() -> session().await(restores().begin(source)));
-        plan.steps()
-                .forEach(step -> steps.add(() -> ApplyCommand.runFor(this, ((ApplyPlan.Command) step).arguments())));
+        plan.steps().forEach(step -> steps.add(() -> create((ApplyPlan.Command) step)));
         steps.add(() -> session().follow(news -> restores().fill(source, operator(), news), steps()));
         steps.add(() -> {
             restoreSettings(source.group());
@@ -237,6 +239,14 @@ final class RestoreCommand extends Subcommand {
         warnAboutDestinations(source);
         return Answer.done(
                 "Group " + group + " was restored. To see whether it can fail over, run: sfo check " + group);
+    }
+
+    private Answer create(ApplyPlan.Command step) {
+        List<String> arguments = new ArrayList<>(step.arguments());
+        if (wipe && arguments.stream().anyMatch(word -> word.startsWith("--backing="))) {
+            arguments.add("--wipe");
+        }
+        return ApplyCommand.runFor(this, arguments);
     }
 
     /** These depend on the new appliances' units, voters and fence devices, so a refusal does not fail the restore. */

@@ -94,18 +94,15 @@ class SiteRestoreIT extends Scenario {
 
     @Test
     void syncsAndRestoresOnDrbd() {
-        serve(ownKernels()
-                .engine(Engine.DRBD)
-                .tools("rsync")
-                .beforeStart(pair -> pair.members().forEach(member -> member.addDisk("new", 128))));
+        serve(ownKernels().engine(Engine.DRBD).tools("rsync"));
         syncThroughWritesAKillAndAMove();
         cluster.failBack(b);
         List.of("auto destroy copy", "share destroy demo s", "share destroy demo n", "cdp destroy demo/tank")
                 .forEach(command -> a.sfo.must(command + " -y"));
         String restore = "restore demo --from /run/vault --into-empty -y";
         a.sfo.expect(2, restore);
-        a.sfo.must(restore + " --backing a=" + a.disks().get(1).device() + " --backing b="
-                + b.disks().get(1).device());
+        a.sfo.must(restore + " --wipe --backing a=" + a.disk().device() + " --backing b="
+                + b.disk().device());
         assertThat(a.sh("cd " + TANK + "; findmnt -no SOURCE .; cat luns/disk")).contains("drbd", "before");
     }
 
