@@ -184,7 +184,7 @@ record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
                 throw e;
             }
             remarks.add(
-                    "left out: the group's definition, which sfo restore needs (at the destination, run: zfs allow USER userprop "
+                    "left out: the group's definition, which a restore needs (at the destination, run: zfs allow USER userprop "
                             + to.text() + ")");
         }
         return remarks;

@@ -583,7 +583,7 @@ public enum ReasonCode {
     COPY_KEEPS_NOTHING(
             Area.AUTO_SERVICES,
             "A sync with `--delete` also removes the only other copy of a deleted file",
-            "Use `sfo auto set --keep-deleted`",
+            "Use `sfo auto set GROUP SERVICE --keep-deleted DAYS`",
             Weight.WARNS),
     COPY_OMITS(
             Area.AUTO_SERVICES,
@@ -603,7 +603,7 @@ public enum ReasonCode {
     COPY_INCOMPLETE(
             Area.AUTO_SERVICES,
             "The copy is damaged, was interrupted or lacks a volume or a LUN",
-            "Use another copy, or `sfo restore --accept-loss`",
+            "Use another copy, or add `--accept-loss`",
             Weight.BLOCKS,
             Weight.WARNS),
     RESTORE_TARGET_IN_USE(
