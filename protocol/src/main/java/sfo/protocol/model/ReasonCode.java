@@ -583,7 +583,7 @@ public enum ReasonCode {
     COPY_KEEPS_NOTHING(
             Area.AUTO_SERVICES,
             "A sync with `--delete` also removes the only other copy of a deleted file",
-            "Use `sfo auto set GROUP SERVICE --keep-deleted DAYS`",
+            "Use `sfo auto set GROUP SERVICE --keep-deleted 30`",
             Weight.WARNS),
     COPY_OMITS(
             Area.AUTO_SERVICES,
