@@ -16,6 +16,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 import sfo.agent.group.Failures;
 import sfo.agent.group.GroupMember;
 import sfo.agent.group.Groups;
@@ -112,7 +113,11 @@ public final class LocalVolumes implements VolumeOperations {
                         .flatMap(survey -> survey.findings().stream())
                         .filter(ReasonCode.SLOW_FLUSHES::isOf)
                         .toList())
-                .exceptionally(failed -> List.of());
+                .exceptionally(failed -> {
+                    LoggerFactory.getLogger(LocalVolumes.class)
+                            .warn("Cannot check the disks of group {} for slow flushes: {}", group, failed.toString());
+                    return List.of();
+                });
     }
 
     /** Creates the backings on every member and then the file systems, and serves them. Creates all volumes or none. */
