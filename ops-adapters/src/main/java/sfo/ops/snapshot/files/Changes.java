@@ -30,7 +30,7 @@ public final class Changes {
     /** The inode of the empty directory that a btrfs snapshot has in place of a nested subvolume. */
     private static final long PLACEHOLDER = 2;
 
-    /** @param linked whether the entry must be created anew, to get the source's hard links */
+    /** @param linked whether the entry must be recreated to get the source's hard links */
     record Change(Path path, boolean inSource, boolean inTarget, boolean linked) {}
 
     interface Visitor {
