@@ -156,15 +156,18 @@ class HandOverIT extends Scenario {
         embedded().assertServes(b, "right after the undo");
     }
 
+    /** The giver cannot tell this from a receiver that was cut off and acknowledged writes alone. */
     @Test
-    void giverServesAgainWhenThePermitOfADeadReceiverExpires() {
+    void giverServesAgainWhenTheOperatorConfirmsADeadReceiver() {
         a.failStep("nfs-server", "apply before hang-ms 20000");
         WireWatch watch = embedded().watch();
         CompletableFuture<Reply> undo = b.sfo.begin("undo demo");
         until("a is taking over", () -> !a.hasStepFault("nfs-server"));
         a.cutPower();
 
-        assertThat(undo.join().exit()).as("%s", undo.join()).isEqualTo(4);
+        assertThat(undo.join().exit()).as("%s", undo.join()).isEqualTo(5);
+        assertThat(embedded().answering()).isEmpty();
+        b.sfo.must("resolve demo --reason", "a has no power");
         b.sfo.awaitServing();
         watch.assertOneAtATime(b);
         embedded().assertServes(b, record);

@@ -166,7 +166,9 @@ class SimulationTest {
                 8_000_001_630L,
                 8_000_001_725L,
                 8_000_002_635L,
-                8_000_007_100L
+                8_000_007_100L,
+                1_112_494_170L,
+                1_333_031_089L
             })
     void invariantsHoldForRegressionSeeds(long seed) {
         assertThat(Simulation.run(new Rules(), seed).violation()).isEmpty();

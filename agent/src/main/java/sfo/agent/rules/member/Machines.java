@@ -79,7 +79,7 @@ final class Machines {
         change = new ChangeMachine(context, definedAt, liveness, vote, lease, claims, sagas, health, resume, standby);
         cession = new Cession(context, liveness, replicas, health, claims, election, sagas);
         preparation = new HandoverPreparation(context, liveness, replicas, health, sagas, standby, cession);
-        giver = new HandoverGiver(context, memory.giver(), liveness, replicas, health, lease, claims, election);
+        giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, claims, election);
         receiver = new HandoverReceiver(context, memory.receiver(), lease, claims, sagas);
         preflight = new Preflight(context, liveness, replicas, lease, health, giver, election);
         automatic = new AutomaticFailover(context, liveness, replicas, lease, resume);

@@ -15,11 +15,9 @@ import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.election.ElectionMachine;
 import sfo.agent.rules.member.handover.GiverState.Fence;
-import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
-import sfo.agent.rules.readiness.SpareRules;
 import sfo.agent.rules.readiness.VoteRules;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaState;
@@ -28,7 +26,6 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.Claim;
-import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
@@ -62,7 +59,6 @@ public final class HandoverGiver {
     private final DecisionContext context;
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
-    private final HealthMachine health;
     private final LeaseMachine lease;
     private final Claims claims;
     private final ElectionMachine election;
@@ -75,7 +71,6 @@ public final class HandoverGiver {
             GiverMemory memory,
             LivenessMachine liveness,
             LocalReplicas replicas,
-            HealthMachine health,
             LeaseMachine lease,
             Claims claims,
             ElectionMachine election) {
@@ -85,7 +80,6 @@ public final class HandoverGiver {
         this.backupDueAt = memory.backupDueAt();
         this.liveness = liveness;
         this.replicas = replicas;
-        this.health = health;
         this.lease = lease;
         this.claims = claims;
         this.election = election;
@@ -371,25 +365,14 @@ public final class HandoverGiver {
     /**
      * Whether the receiver's silence is enough to take the group back. The receiver may only be partitioned, so a group
      * with a lease or a fence device requires that one of them has stopped it. Under the timing rule, it may have
-     * acknowledged unmirrored writes until then. With a spare, it may also have ended the mirror itself to move the
-     * replica.
+     * acknowledged writes alone after its mirror ended, even if it is dead now (I4).
      */
     private boolean silenceSuffices(GiverState.Expired expired) {
         GroupDefinition group = context.definition();
-        if (LeaseRules.binds(group) || expired.fence() == Fence.OFF) {
-            return holdsWrites(expired.offer()) || !isMirrorLost();
-        }
-        return context.me().fenceAgent(expired.offer().receiver()).isEmpty()
-                && group.autoFailover().isEmpty()
-                && !((expired.mayLackWrites() || SpareRules.hasSpare(group) || hasFailedLink()) && isMirrorLost());
-    }
-
-    /**
-     * Whether this appliance has a link fault. If so, the receiver may have served clients for a long time without
-     * being heard here (I4).
-     */
-    private boolean hasFailedLink() {
-        return health.faults().stream().anyMatch(fault -> fault.kind() == Fault.Kind.LINK);
+        boolean needsFencing = !LeaseRules.binds(group)
+                && (context.me().fenceAgent(expired.offer().receiver()).isPresent()
+                        || group.autoFailover().isPresent());
+        return (!needsFencing || expired.fence() == Fence.OFF) && (holdsWrites(expired.offer()) || !isMirrorLost());
     }
 
     private boolean isMirrorLost() {

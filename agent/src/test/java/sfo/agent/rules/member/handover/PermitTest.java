@@ -281,12 +281,12 @@ class PermitTest {
         assertThat(b.waitsFor()).contains("sfo resolve files", "missing here");
     }
 
+    /** The receiver may have been cut off, acknowledged writes and died before the first probe. */
     @Test
-    void needsOperatorWhenReceiverOutlivedItsMirror() {
+    void needsOperatorWhenDeadReceiverMayHaveOutlivedItsMirror() {
         OneMember b = giving();
         b.on(new Input.Mirrors(List.of(Sample.side(MirrorState.Sync.LOST))));
-        b.at(17_000).tick().on(new Input.ReceiverProbed(OFFER, false));
-        b.at(22_000).tick().on(new Input.ReceiverProbed(OFFER, true));
+        b.at(17_000).tick().on(new Input.ReceiverProbed(OFFER, true));
         assertThat(b.told("files-2")).isEmpty();
         assertThat(b.waitsFor()).contains("sfo resolve files", "missing here");
     }
