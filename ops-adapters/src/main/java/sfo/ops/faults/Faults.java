@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
+import sfo.ops.api.ForwardingAdapter;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
@@ -119,30 +119,10 @@ public final class Faults {
                 .getSimpleName()
                 .replaceAll("(?<=[a-z])(?=[A-Z])", "-")
                 .toLowerCase(Locale.ROOT);
-        return new Adapter<>() {
+        return new ForwardingAdapter<>() {
             @Override
-            public Class<R> kind() {
-                return inner.kind();
-            }
-
-            @Override
-            public List<Lack> lacks() {
-                return inner.lacks();
-            }
-
-            @Override
-            public Facts inspect(R resource, Call call) throws HostException {
-                return inner.inspect(resource, call);
-            }
-
-            @Override
-            public boolean holds(R resource, Facts facts) {
-                return inner.holds(resource, facts);
-            }
-
-            @Override
-            public void keep(R resource, Call call) throws HostException {
-                inner.keep(resource, call);
+            public Adapter<R> inner() {
+                return inner;
             }
 
             @Override
