@@ -58,7 +58,11 @@ public final class AllocatedFiles implements LunFiles {
                 throw new HostException("not enough space for a LUN of " + (lun.bytes() >> 20) + " MiB: volume "
                         + lun.volume() + " has " + (free >> 20) + " MiB free; free up space or specify a smaller size");
             }
-            exec.need(call, "fallocate", "--length", Long.toString(lun.bytes()), fresh.toString());
+            if (canAllocate(folder)) {
+                exec.need(call, "fallocate", "--length", Long.toString(lun.bytes()), fresh.toString());
+            } else {
+                exec.need(call, "truncate", "--size", Long.toString(lun.bytes()), fresh.toString());
+            }
             try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {
                 channel.force(true);
             }
@@ -86,21 +90,28 @@ public final class AllocatedFiles implements LunFiles {
             }
             if (more > 0) {
                 // The size changes in one step, after all space has been allocated.
-                exec.need(
-                        call,
-                        "fallocate",
-                        "--keep-size",
-                        "--offset",
-                        Long.toString(size),
-                        "--length",
-                        Long.toString(more),
-                        file.toString());
+                if (canAllocate(file)) {
+                    exec.need(
+                            call,
+                            "fallocate",
+                            "--keep-size",
+                            "--offset",
+                            Long.toString(size),
+                            "--length",
+                            Long.toString(more),
+                            file.toString());
+                }
                 channel.write(ByteBuffer.allocate(1), lun.bytes() - 1);
             }
             channel.force(true);
         } catch (IOException e) {
             throw new HostException("cannot grow " + file + ": " + e, e);
         }
+    }
+
+    /** zfs-fuse has no fallocate. A sparse file loses nothing, because ZFS writes every change to a new block. */
+    private static boolean canAllocate(Path path) throws IOException {
+        return !Files.getFileStore(path).type().equals("fuse.zfs");
     }
 
     /** The free space, less what initiators have discarded from the LUNs in {@code directory} and may write again. */
