@@ -2,12 +2,14 @@ package sfo.ops.snapshot;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -64,6 +66,24 @@ final class SendHints implements Hints {
                 "-p",
                 btrfs.folder(since).orElseThrow().toString(),
                 btrfs.folder(SNAPSHOT).orElseThrow().toString());
+    }
+
+    @Override
+    public Set<Path> names(Tree tree, long inode) throws HostException {
+        String prefix = tree.root() + "/";
+        return exec.run(
+                        call,
+                        "btrfs",
+                        "inspect-internal",
+                        "inode-resolve",
+                        Long.toString(inode),
+                        tree.root().toString())
+                .out()
+                .lines()
+                .filter(line -> line.startsWith(prefix))
+                .map(line -> Tree.path(line.substring(prefix.length()).getBytes(StandardCharsets.UTF_8))
+                        .normalize())
+                .collect(Collectors.toSet());
     }
 
     @Override

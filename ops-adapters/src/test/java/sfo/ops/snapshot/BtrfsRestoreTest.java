@@ -2,7 +2,10 @@ package sfo.ops.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BtrfsRestoreTest extends RestoreContract {
     @Override
@@ -35,5 +38,29 @@ class BtrfsRestoreTest extends RestoreContract {
     @Test
     void doesNotReadUnchangedData() throws Exception {
         assertUnchangedDataIsNotRead();
+    }
+
+    /** The snapshot's name dates it before every file, so each file that a restore visits counts as written. */
+    @Test
+    void aChangedHardLinkVisitsNoUnrelatedDirectory() throws Exception {
+        onVolume("mkdir data/{a,b,many}; touch data/many/{1..100}; echo old >data/a/f; ln data/a/f data/b/f");
+        String then = dump(); // Before the snapshot, because it changes the access times.
+        snapshot();
+        for (String change : List.of("echo new >data/b/f", "rm data/a/f", "ln data/a/f data/docs/third")) {
+            onVolume(change);
+            assertThat(restore("/").changes().written()).as(change).isLessThan(100);
+            assertThat(dump()).isEqualTo(then);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"mv a renamed", "echo new >c/f"})
+    void searchesForLinksThatCannotBeLookedUp(String change) throws Exception {
+        onVolume("cd data; mkdir a b c d; echo old | tee a/f c/f; ln a/f b/f; ln c/f d/$'\\xff\\nname'");
+        snapshot();
+        String then = dump();
+        onVolume("cd data; " + change);
+        restore("/");
+        assertThat(dump()).isEqualTo(then);
     }
 }

@@ -50,6 +50,11 @@ public final class Changes {
 
     private final DataOutputStream out;
     private Optional<Map<Path, Set<Path>>> hinted = Optional.empty();
+    /** The hinted paths whose other names are hinted too. */
+    private Set<Path> resolved = Set.of();
+    /** Whether a changed file may have names that the hints omit, as one in a renamed directory may. */
+    private boolean unresolvedLinks;
+
     private long entries;
     private long written;
     private long deleted;
@@ -69,12 +74,16 @@ public final class Changes {
     public static Changes find(Selection selection, Path list, Cancellation cancellation)
             throws IOException, HostException {
         BitSet linked = new BitSet();
-        Changes first = scan(selection, list, linked, cancellation);
-        // The other links to a changed file can be anywhere.
-        return linked.isEmpty() ? first : scan(selection, list, linked, cancellation);
+        Changes changes = scan(selection, list, linked, true, cancellation);
+        // A second pass adds the other links to the changed files.
+        if (!linked.isEmpty() && !changes.unresolvedLinks) {
+            changes = scan(selection, list, linked, true, cancellation);
+        }
+        return changes.unresolvedLinks ? scan(selection, list, linked, false, cancellation) : changes;
     }
 
-    private static Changes scan(Selection selection, Path list, BitSet linked, Cancellation cancellation)
+    private static Changes scan(
+            Selection selection, Path list, BitSet linked, boolean useHints, Cancellation cancellation)
             throws IOException, HostException {
         try (var out = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(list)))) {
             Changes changes = new Changes(selection, list, out, linked, cancellation);
@@ -86,7 +95,7 @@ public final class Changes {
                 // The path was not saved, because it was not going to change.
                 return changes;
             }
-            if (linked.isEmpty() && wanted.isDirectory() && found.isDirectory()) {
+            if (useHints && wanted.isDirectory() && found.isDirectory()) {
                 changes.hinted = changes.hintsByDirectory();
             }
             changes.visit(selection.scope(), wanted, found, changes.hinted.isPresent());
@@ -107,15 +116,16 @@ public final class Changes {
         if (paths.isEmpty()) {
             return Optional.empty();
         }
-        Set<Path> all = new HashSet<>(selection.luns());
-        for (Path path : paths.get()) {
-            if (selection.excluded().stream().noneMatch(path::startsWith)
-                    && all.add(path)
-                    && (selection.source().find(path).isLinked()
-                            || selection.target().find(path).isLinked())) {
-                return Optional.empty();
-            }
+        Set<Path> changed = new HashSet<>(paths.get());
+        changed.removeIf(path ->
+                selection.luns().contains(path) || selection.excluded().stream().anyMatch(path::startsWith));
+        Optional<Set<Path>> withLinks = HardLinks.complete(selection, changed, cancellation);
+        if (withLinks.isEmpty()) {
+            return Optional.empty();
         }
+        resolved = withLinks.get();
+        Set<Path> all = new HashSet<>(resolved);
+        all.addAll(selection.luns());
         Map<Path, Set<Path>> children = new HashMap<>();
         for (Path path : all) {
             for (Path child = path; !child.equals(Tree.TOP); child = Tree.parent(child)) {
@@ -214,6 +224,7 @@ public final class Changes {
         listDirectories();
         list(new Change(path, wanted.exists(), found.exists(), relink));
         if (relink) {
+            unresolvedLinks |= !resolved.contains(path);
             Stream.of(wanted, found).filter(Inode::isLinked).forEach(inode -> linked.set(bucket(inode)));
         }
         written += wanted.exists() ? 1 : 0;

@@ -17,6 +17,11 @@ public interface Hints {
         return Optional.empty();
     }
 
+    /** Candidates for the names of an inode in the tree. The caller verifies them. */
+    default Set<Path> names(Tree tree, long inode) throws HostException {
+        return Set.of();
+    }
+
     /** The parts of a file that may have changed. */
     default Optional<List<Range>> ranges(Path path, long inode) throws HostException {
         return Optional.empty();

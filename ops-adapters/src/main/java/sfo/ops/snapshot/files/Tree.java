@@ -68,7 +68,7 @@ public record Tree(Path root) {
     }
 
     /** The reverse of {@link #terminated}. The leading slash and the zero are optional. */
-    static Path path(byte[] bytes) {
+    public static Path path(byte[] bytes) {
         String escaped = HexFormat.of()
                 .withPrefix("%")
                 .formatHex(bytes)

@@ -1,0 +1,52 @@
+package sfo.ops.snapshot.files;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import sfo.ops.api.HostException;
+
+/** Finds the other names of changed files without a search. It trusts an answer only if that accounts for every link. */
+final class HardLinks {
+    /** Each lookup runs a command. */
+    private static final int MAX_LOOKUPS = 200;
+
+    private HardLinks() {}
+
+    /** The paths and all that are linked to them, in either tree; empty if some are unknown. */
+    static Optional<Set<Path>> complete(Selection selection, Set<Path> paths, Cancellation cancellation)
+            throws IOException, HostException {
+        record Lookup(Tree tree, long inode) {}
+        Set<Lookup> done = new HashSet<>();
+        Set<Path> all = new HashSet<>(paths);
+        Deque<Path> pending = new ArrayDeque<>(paths);
+        while (!pending.isEmpty()) {
+            cancellation.check();
+            Path path = pending.remove();
+            for (Tree tree : List.of(selection.source(), selection.target())) {
+                Inode inode = tree.find(path);
+                if (inode.isLinked() && done.add(new Lookup(tree, inode.number()))) {
+                    Set<Path> names = selection.hints().names(tree, inode.number());
+                    if (done.size() > MAX_LOOKUPS || !areAllNames(names, tree, inode)) {
+                        return Optional.empty();
+                    }
+                    names.stream().filter(all::add).forEach(pending::add);
+                }
+            }
+        }
+        return Optional.of(all);
+    }
+
+    private static boolean areAllNames(Set<Path> names, Tree tree, Inode inode) throws IOException {
+        for (Path name : names) {
+            if (tree.find(name).number() != inode.number()) {
+                return false;
+            }
+        }
+        return names.size() == inode.links();
+    }
+}
