@@ -121,7 +121,7 @@ public final class HostHealth implements HealthProbes {
             watched.servers.onStorageWait();
         }
         if (!slow && found.stream().noneMatch(Fault::isOutage)) {
-            found.addAll(watched.servers.faults(now ? Duration.ZERO : PROMPT));
+            found.addAll(watched.servers.faults(now ? Duration.ZERO : PROMPT, parts.offline));
         }
         if (!offline.isEmpty()) {
             found.add(Fault.Kind.OTHER.fails("offline", "some shares or LUNs are offline"));

@@ -21,7 +21,9 @@ import sfo.ops.share.smb.SmbProbe;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
 
 /** Sends each server of a group a request that does not touch its volumes. */
@@ -41,9 +43,12 @@ final class ServerProbes {
     private final String group;
     private final Map<Server, Probe<Optional<Fault>>> probes = new LinkedHashMap<>();
     private volatile long excusedUntil = System.nanoTime();
+    private volatile long withoutTargetsUntil = System.nanoTime();
+    private final List<IscsiTarget> targets;
 
     ServerProbes(GroupDefinition definition) {
         group = definition.name();
+        targets = definition.targets();
         if (has(definition, Share.Protocol.SMB)) {
             add(new Server("smb", "SMB", SmbProbe::ping));
         }
@@ -85,13 +90,20 @@ final class ServerProbes {
         excusedUntil = System.nanoTime() + TIMEOUT.toNanos();
     }
 
-    List<Fault> faults(Duration wait) throws HostException {
+    List<Fault> faults(Duration wait, HostHealth.Offline offline) throws HostException {
         List<Fault> found = new ArrayList<>();
         for (Probe<Optional<Fault>> probe : probes.values()) {
             probe.await(wait);
             probe.result()
                     .filter(fault -> !fault.hangs() || System.nanoTime() - excusedUntil >= 0)
                     .ifPresent(found::add);
+        }
+        // An iSCSI server without targets refuses connections, as it may still do while they are being added again.
+        if (ResourceNames.targetsWithout(targets, offline.of(group)).isEmpty()) {
+            withoutTargetsUntil = System.nanoTime() + TIMEOUT.toNanos();
+        }
+        if (System.nanoTime() - withoutTargetsUntil < 0) {
+            found.removeIf(fault -> fault.name().equals("iscsi") && !fault.hangs());
         }
         return found;
     }
