@@ -1,7 +1,6 @@
 package sfo.agent.failover;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -16,30 +15,33 @@ final class ResourceProbe {
 
     /**
      * @param missing the steps whose resources are not in the desired state
-     * @param broken a message for each problem
+     * @param broken a message for each problem; a planned update is none
      */
     record Seen(List<Step> missing, List<String> broken) {}
 
     static CompletionStage<Seen> at(StepRunner runner, String saga, List<Step> steps) {
-        List<CompletableFuture<String>> all = steps.stream()
-                .map(step -> runner.stillHolds(saga, step)
+        List<CompletableFuture<Seen>> all = steps.stream()
+                .map(step -> runner.probe(saga, step)
                         .toCompletableFuture()
                         .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-                        .handle((holds, e) -> e != null
-                                ? "probe failed: " + FailoverSaga.cause(e)
-                                : holds ? "" : "is no longer in the expected state"))
+                        .handle((found, e) ->
+                                e != null ? broken(step, "probe failed: " + FailoverSaga.cause(e)) : seen(step, found)))
                 .toList();
-        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)).thenApply(done -> {
-            List<Step> missing = new ArrayList<>();
-            List<String> broken = new ArrayList<>();
-            for (int i = 0; i < steps.size(); i++) {
-                String wrong = all.get(i).join();
-                if (!wrong.isEmpty()) {
-                    missing.add(steps.get(i));
-                    broken.add(steps.get(i).resource().title() + ": " + wrong);
-                }
-            }
-            return new Seen(List.copyOf(missing), List.copyOf(broken));
-        });
+        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
+                .thenApply(done -> new Seen(
+                        all.stream().flatMap(one -> one.join().missing.stream()).toList(),
+                        all.stream().flatMap(one -> one.join().broken.stream()).toList()));
+    }
+
+    private static Seen seen(Step step, StepRunner.Condition found) {
+        return switch (found) {
+            case HOLDS -> new Seen(List.of(), List.of());
+            case UPDATE_PLANNED -> new Seen(List.of(step), List.of());
+            case BROKEN -> broken(step, "is no longer in the expected state");
+        };
+    }
+
+    private static Seen broken(Step step, String problem) {
+        return new Seen(List.of(step), List.of(step.resource().title() + ": " + problem));
     }
 }

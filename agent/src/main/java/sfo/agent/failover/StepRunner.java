@@ -166,12 +166,24 @@ public final class StepRunner implements AutoCloseable {
     }
 
     public CompletionStage<Boolean> stillHolds(String saga, Step step) {
+        return probe(saga, step).thenApply(found -> found == Condition.HOLDS);
+    }
+
+    enum Condition {
+        HOLDS,
+        UPDATE_PLANNED,
+        BROKEN
+    }
+
+    CompletionStage<Condition> probe(String saga, Step step) {
         return exclusively(step.resource(), () -> {
-            boolean holds = holds(saga, step);
-            if (holds) {
-                adapter(step.resource()).keep(step.resource(), call(saga, step));
+            Adapter<Resource> adapter = adapter(step.resource());
+            Facts facts = adapter.inspect(step.resource(), call(saga, step));
+            if (!adapter.holds(step.resource(), facts)) {
+                return facts.hasPlannedUpdate() ? Condition.UPDATE_PLANNED : Condition.BROKEN;
             }
-            return holds;
+            adapter.keep(step.resource(), call(saga, step));
+            return Condition.HOLDS;
         });
     }
 

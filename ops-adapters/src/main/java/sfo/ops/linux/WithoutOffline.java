@@ -3,32 +3,21 @@ package sfo.ops.linux;
 import static sfo.protocol.model.ResourceNames.sharesWithout;
 import static sfo.protocol.model.ResourceNames.targetsWithout;
 
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
+import sfo.ops.api.ForwardingAdapter;
 import sfo.ops.api.HostException;
-import sfo.ops.api.Lack;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 /** Wraps the adapter of a server, or of its verification, so that one broken share or LUN does not keep the rest offline. */
-record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources offline) implements Adapter<R> {
+record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources offline) implements ForwardingAdapter<R> {
     /** The fact that is set when the currently broken resources differ from those that were left out of the server. */
     private static final String CONTENT = "content";
-
-    @Override
-    public Class<R> kind() {
-        return inner.kind();
-    }
-
-    @Override
-    public List<Lack> lacks() {
-        return inner.lacks();
-    }
 
     @Override
     public Facts inspect(R resource, Call call) throws HostException {
@@ -37,16 +26,16 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
         if (resource.isProof() || facts.isNothing()) {
             return facts;
         }
+        boolean intact = inner.holds(without(resource, withheld), facts);
         Set<String> broken = OfflineResources.faults(resource).keySet();
         if (!withheld.isEmpty()) {
             facts = facts.with("offline", String.join("\n", new TreeSet<>(withheld)));
         }
-        if (!withheld.containsAll(OfflineResources.restoring(resource))) {
-            return facts.with(CONTENT, "restoring");
+        boolean restoring = !withheld.containsAll(OfflineResources.restoring(resource));
+        if (restoring || !broken.containsAll(withheld)) {
+            return (intact ? facts.withPlannedUpdate() : facts).with(CONTENT, restoring ? "restoring" : "repaired");
         }
-        return broken.equals(withheld)
-                ? facts
-                : facts.with(CONTENT, broken.containsAll(withheld) ? "damaged" : "repaired");
+        return broken.equals(withheld) ? facts : facts.with(CONTENT, "damaged");
     }
 
     /** A running server is left alone when content is damaged: connected clients may still be able to use it. */

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 
 /**
  * The state of one resource as its adapter found it, recorded before a step. Empty if the resource is absent. Only the
- * adapter interprets the entries; other code compares them for equality.
+ * adapter interprets the entries; other code compares them for equality, or uses the methods here.
  */
 public record Facts(@JsonValue Map<String, String> values) {
     public static final Facts NOTHING = new Facts(Map.of());
@@ -38,6 +38,15 @@ public record Facts(@JsonValue Map<String, String> values) {
 
     public boolean forcesUnmount() {
         return get("unmount").equals("forced");
+    }
+
+    /** Returns a copy that says that the resource has not failed, but must be applied again, as around a restore. */
+    public Facts withPlannedUpdate() {
+        return with("update", "planned");
+    }
+
+    public boolean hasPlannedUpdate() {
+        return get("update").equals("planned");
     }
 
     public String get(String key) {

@@ -72,8 +72,10 @@ public final class Escalation {
     public void onInspected(Input.ResourcesProbed result) {
         List<Step> due = health.onInspected(result);
         if (!due.isEmpty()) {
-            context.warn("group " + context.group() + ": restarting failed resources: "
-                    + String.join("; ", result.problems()));
+            if (!result.problems().isEmpty()) {
+                context.warn("group " + context.group() + ": restarting failed resources: "
+                        + String.join("; ", result.problems()));
+            }
             context.tellSaga(result.saga(), new SagaRequest.Reapply(due));
         }
     }

@@ -235,7 +235,7 @@ public final class HealthMachine {
         }
         memory = memory.withInspection(
                 new Inspection(term(), missing, problems, reapplying),
-                problems.isEmpty() ? memory.inspectAt() : context.deadline(Ladder.REINSPECTION));
+                problems.isEmpty() && missing.isEmpty() ? memory.inspectAt() : context.deadline(Ladder.REINSPECTION));
     }
 
     // Repairs

@@ -219,6 +219,15 @@ class EscalationTest {
         return a.effects().contains(new MemberEffect.Saga(saga, new SagaRequest.Reapply(List.of(UNIT))));
     }
 
+    @Test
+    void appliesAPlannedUpdateWithoutAWarning() {
+        String saga = a.state.servingSaga().orElseThrow();
+        var planned = new Input.ResourcesProbed(saga, List.of(UNIT), List.of());
+        assertThat(a.on(planned).on(planned).effects())
+                .containsExactly(new MemberEffect.Saga(saga, new SagaRequest.Reapply(List.of(UNIT))));
+        assertThat(a.brokenResources()).isEmpty();
+    }
+
     private void reapplied(String... errors) {
         a.on(new Input.Reapplied(a.state.servingSaga().orElseThrow(), List.of(errors)));
     }
