@@ -8,19 +8,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.autoservice.Snapshots;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.drbd.DrbdMirror;
 import sfo.ops.volume.fs.CreatedDirectories;
+import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.qemu.QemuMirror;
 import sfo.protocol.control.ImageSpace;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Volume;
 
 /** Measures this appliance's space for snapshot images, whether it is active, a standby or a spare. */
-record ImageSpaces(QemuMirror builtIn, DrbdMirror drbd) {
+record ImageSpaces(QemuMirror builtIn, DrbdMirror drbd, BiFunction<String, String, Path> mountPoints) {
     private static final Set<Volume.FileSystem> WITHOUT_SNAPSHOTS =
             Set.of(Volume.FileSystem.EXT4, Volume.FileSystem.XFS);
     private static final Set<String> WITH_CLONES = Set.of("btrfs", "xfs");
@@ -30,6 +32,8 @@ record ImageSpaces(QemuMirror builtIn, DrbdMirror drbd) {
         for (Volume volume : group.volumes()) {
             if (volume.hasManagedMirror() && WITHOUT_SNAPSHOTS.contains(volume.fileSystem())) {
                 found.add(of(group.name(), volume, call));
+            } else if (!WITHOUT_SNAPSHOTS.contains(volume.fileSystem())) {
+                within(volume, mountPoints.apply(group.name(), volume.name())).ifPresent(found::add);
             }
         }
         return found;
@@ -52,6 +56,26 @@ record ImageSpaces(QemuMirror builtIn, DrbdMirror drbd) {
                     images.isPresent() ? images.get().names(call) : List.of());
         } catch (IOException e) {
             throw new HostException("cannot measure the free space in " + directory + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Empty unless the volume is mounted here. */
+    private static Optional<ImageSpace> within(Volume volume, Path root) throws HostException {
+        if (Mounts.at(root).isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            FileStore store = Files.getFileStore(root);
+            return Optional.of(new ImageSpace(
+                    volume.name(),
+                    root.toString(),
+                    (long) Files.getAttribute(root, "unix:dev"),
+                    store.getUsableSpace(),
+                    true,
+                    List.of(),
+                    store.getTotalSpace() - store.getUnallocatedSpace()));
+        } catch (IOException e) {
+            throw new HostException("cannot measure the free space in " + root + ": " + e.getMessage(), e);
         }
     }
 }

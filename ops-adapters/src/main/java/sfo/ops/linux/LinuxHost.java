@@ -415,7 +415,7 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     @Override
     public List<ImageSpace> imageSpace(GroupDefinition group, Call call) throws HostException {
-        return new ImageSpaces(ownMirror, drbd).of(group, call);
+        return new ImageSpaces(ownMirror, drbd, this::mountPoint).of(group, call);
     }
 
     @Override

@@ -577,7 +577,7 @@ public enum ReasonCode {
             Weight.WARNS),
     AUTO_RETENTION_TOO_LARGE(
             Area.AUTO_SERVICES,
-            "A member has too little space for the snapshot images that a new service keeps",
+            "A member or the volume has too little space for the snapshots that a new service keeps",
             "Free up space, keep fewer snapshots, or use btrfs or ZFS",
             Weight.WARNS),
     COPY_KEEPS_NOTHING(

@@ -27,13 +27,15 @@ public record SnapshotCosts(GroupDefinition group, AutoService service) {
     private static final int RUNS_COUNTED = 2_000;
     /** A clone costs what changes after it, which is not known in advance. The warning states this assumption. */
     private static final int ASSUMED_CHANGE_PERCENT = 2;
+    /** Whole weeks, and about a month. */
+    private static final int DAYS_SAMPLED = 28;
 
     private Volume volume() {
         return group.volume(service.volume()).orElseThrow();
     }
 
     /** Whether the snapshots are image files outside the volume. */
-    public boolean usesImages() {
+    private boolean usesImages() {
         return !AutoRules.hasChecksums(volume());
     }
 
@@ -69,7 +71,28 @@ public record SnapshotCosts(GroupDefinition group, AutoService service) {
                                 .map(reason -> reason.about("appliance:" + member))
                                 .stream())
                         .toList()
-                : List.of();
+                : spaces.values().stream()
+                        .flatMap(reported -> ofVolume(reported, service).flatMap(this::withinVolume).stream())
+                        .limit(1)
+                        .toList();
+    }
+
+    /** Snapshots on btrfs and ZFS cost what changes during the time that they span, however many they are. */
+    private Optional<Reason> withinVolume(ImageSpace space) {
+        long kept = kept(service);
+        double days = Math.max(1, (double) kept * DAYS_SAMPLED / runsWithin(service, Duration.ofDays(DAYS_SAMPLED)));
+        double needed = space.usedBytes() * Math.min((double) kept, days * ASSUMED_CHANGE_PERCENT / 100);
+        return needed <= space.freeBytes()
+                ? Optional.empty()
+                : Optional.of(ReasonCode.AUTO_RETENTION_TOO_LARGE
+                        .warns(
+                                "the retention may not fit on volume " + service.volume() + ": keeping " + kept
+                                        + " needs " + format((long) needed) + " if " + ASSUMED_CHANGE_PERCENT
+                                        + "% of its " + format(space.usedBytes()) + " of data changes each day, but "
+                                        + format(space.freeBytes())
+                                        + " is available. Clients cannot write to a full volume",
+                                "free up space, enlarge the volume, or destroy the service and create it with a shorter retention")
+                        .about("volume:" + service.volume()));
     }
 
     private Optional<Reason> warning(String member, List<ImageSpace> spaces) {

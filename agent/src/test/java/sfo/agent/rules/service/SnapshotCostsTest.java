@@ -101,4 +101,22 @@ class SnapshotCostsTest {
     void derivesTheNumberOfSnapshotsFromTheirAge(String schedule, int count, int days, long expected) {
         assertThat(SnapshotCosts.kept(snap("s", schedule, count, days))).isEqualTo(expected);
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "BTRFS, @daily, 30, 900, 1",
+        "ZFS, @daily, 365, 500, 1",
+        "ZFS, @hourly, 1, 1000, 1",
+        "BTRFS, @hourly, 168, 500, 0",
+        "ZFS, @daily, 365, 10, 0"
+    })
+    void warnsIfTheChangesDoNotFitOnTheVolume(
+            Volume.FileSystem type, String schedule, int keep, long usedMebibytes, int warnings) {
+        var space =
+                new ImageSpace("tank", "/tank", 1, (1000 - usedMebibytes) << 20, true, List.of(), usedMebibytes << 20);
+        assertThat(costs(Sample.on(type, Sample.volume("tank")), snap("s", schedule, keep, 0))
+                        .warnings(Map.of("a", List.of(space), "b", List.of())))
+                .hasSize(warnings)
+                .allMatch(reason -> reason.code().equals("AUTO-RETENTION-TOO-LARGE"));
+    }
 }

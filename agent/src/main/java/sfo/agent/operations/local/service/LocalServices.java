@@ -66,8 +66,8 @@ public final class LocalServices implements ServiceOperations {
     }
 
     private CompletionStage<Answer> withCosts(Answer created, SnapshotCosts costs) {
-        List<String> asked = costs.usesImages() ? costs.group().members() : List.of();
-        return access.survey(asked, true, Optional.of(costs.group()))
+
+        return access.survey(costs.group().members(), true, Optional.of(costs.group()))
                 .thenApply(surveys -> surveys.stream()
                         .collect(Collectors.toMap(Views.SurveyView::appliance, Views.SurveyView::imageSpace)))
                 .thenCompose(spaces -> part.runner()
