@@ -76,6 +76,7 @@ import sfo.ops.share.smb.SmbPasswords;
 import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.ops.snapshot.HostSnapshots;
 import sfo.ops.snapshot.LinuxSnapshotAccess;
+import sfo.ops.snapshot.RestoreLog;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.drbd.DrbdFiles;
@@ -186,7 +187,12 @@ public final class LinuxHost implements Host, AutoCloseable {
                                         new IscsiServerAdapter(servers),
                                         new AnsweringTargetsAdapter(this::mountPoint)))
                         .toList()));
-        units = new UnitAdapter(exec, settings.appliance(), settings.allowedUnits(), Path.of("/run/systemd/system"));
+        units = new UnitAdapter(
+                exec,
+                settings.appliance(),
+                settings.allowedUnits(),
+                Path.of("/run/systemd/system"),
+                (group, unit) -> RestoreLog.holdingBack(MOUNTS.resolve(group), unit));
         FileSystemCheck checker =
                 new FileSystemCheck(exec, mirror::disk, settings.run().resolve("fsck"));
         health = new HostHealth(new HostHealth.Parts(
@@ -447,6 +453,7 @@ public final class LinuxHost implements Host, AutoCloseable {
                         .ifPresent(found::add));
         for (String unit : group.units()) {
             units.outage(group.name(), unit, call).ifPresent(found::add);
+            units.waiting(group.name(), unit).ifPresent(found::add);
         }
         return found;
     }

@@ -24,7 +24,7 @@ import sfo.protocol.plan.Resource.SystemdUnit;
  * Runs one of the user's systemd units in a group's network namespace, by a drop-in file that a reboot removes. A unit
  * without that file was not started by the agent, and is never stopped by it.
  *
- * <p>Facts: {@code running} is yes or broken.
+ * <p>Facts: {@code running} is yes, broken, held (by a restore) or due (after it).
  */
 public final class UnitAdapter implements Adapter<SystemdUnit> {
     private static final Set<String> STOPPED = Set.of("inactive", "failed");
@@ -33,9 +33,17 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
     private final String appliance;
     private final List<String> allowed;
     private final Path runtimeUnits;
+    private final Restores restores;
+
+    @FunctionalInterface
+    public interface Restores {
+        /** Why the unit must not start now. */
+        Optional<Reason> holdingBack(String group, String unit) throws HostException;
+    }
 
     /** @param runtimeUnits systemd's directory for units that last until the next boot; it exists only while systemd runs */
-    public UnitAdapter(Exec exec, String appliance, List<String> allowed, Path runtimeUnits) {
+    public UnitAdapter(Exec exec, String appliance, List<String> allowed, Path runtimeUnits, Restores restores) {
+        this.restores = restores;
         this.exec = exec;
         this.appliance = appliance;
         this.allowed = allowed;
@@ -54,6 +62,11 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
 
     private Path dropIn(String unit) {
         return runtimeUnits.resolve(unit + ".d").resolve("50-simple-failover.conf");
+    }
+
+    /** Exists while the unit's start is postponed. systemd ignores it. */
+    private Path postponed(String unit) {
+        return dropIn(unit).resolveSibling("simple-failover.postponed");
     }
 
     private static String settings(String group) {
@@ -106,6 +119,11 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
         return Optional.of(ReasonCode.UNIT_UNUSABLE.blocks("unit " + unit + " on " + appliance + " " + why, remedy));
     }
 
+    /** A finding if the unit waits for a restore. Unlike an {@link #outage}, that does not prevent a move. */
+    public Optional<Reason> waiting(String group, String unit) throws HostException {
+        return Files.exists(postponed(unit)) ? restores.holdingBack(group, unit) : Optional.empty();
+    }
+
     /** A finding if the unit of a group that is served here is not running. */
     public Optional<Reason> outage(String group, String unit, Call call) throws HostException {
         SystemdUnit resource = new SystemdUnit(group, unit);
@@ -120,14 +138,24 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
 
     @Override
     public Facts inspect(SystemdUnit resource, Call call) throws HostException {
-        return isOurs(resource.group(), resource.unit())
-                ? Facts.of("running", isActive(show(resource.unit(), call)) ? "yes" : "broken")
-                : Facts.NOTHING;
+        String unit = resource.unit();
+        if (!isOurs(resource.group(), unit)) {
+            return Facts.NOTHING;
+        }
+        if (isActive(show(unit, call))) {
+            return Facts.of("running", "yes");
+        }
+        if (waiting(resource.group(), unit).isPresent()) {
+            return Facts.of("running", "held");
+        }
+        return Files.exists(postponed(unit))
+                ? Facts.of("running", "due").withPlannedUpdate()
+                : Facts.of("running", "broken");
     }
 
     @Override
     public boolean holds(SystemdUnit resource, Facts facts) {
-        return facts.get("running").equals("yes");
+        return List.of("yes", "held").contains(facts.get("running"));
     }
 
     @Override
@@ -142,6 +170,11 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
             RunFiles.write(dropIn(unit), settings(resource.group()));
         }
         exec.need(call, "systemctl", "daemon-reload");
+        if (restores.holdingBack(resource.group(), unit).isPresent() && !isActive(show(unit, call))) {
+            RunFiles.write(postponed(unit), "");
+            return;
+        }
+        RunFiles.delete(postponed(unit));
         if ("failed".equals(show(unit, call).get("ActiveState"))) {
             exec.need(call, "systemctl", "reset-failed", "--", unit); // Resets systemd's start rate limit.
         }
@@ -178,6 +211,7 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
             throw new HostException(
                     "unit " + unit + " did not stop: " + stop.err().strip());
         }
+        RunFiles.delete(postponed(unit));
         RunFiles.delete(dropIn(unit));
         Path directory = dropIn(unit).resolveSibling("");
         if (RunFiles.list(directory).isEmpty()) {

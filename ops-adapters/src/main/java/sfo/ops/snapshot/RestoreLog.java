@@ -16,10 +16,12 @@ import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
+import sfo.ops.server.RunFiles;
 import sfo.ops.snapshot.files.Tree;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.ResourceNames;
 
 /** The write-ahead log of a volume's unfinished restore, and the history of its earlier ones. */
 public record RestoreLog(Path root) {
@@ -48,15 +50,35 @@ public record RestoreLog(Path root) {
                 .ifPresent(state -> Stream.concat(
                                 concerned(resources, state.request().to()).stream(),
                                 state.plan().stops().stream().filter(resources::containsKey))
-                        .forEach(name -> offline.put(
-                                name,
-                                ReasonCode.RESOURCE_OFFLINE
-                                        .warns(
-                                                name + " is offline during the restore of " + state.subject()
-                                                        + (state.error().isEmpty() ? "" : ": " + state.error()),
-                                                state.remedy())
-                                        .about(name))));
+                        .forEach(name -> offline.put(name, offline(name, state))));
         return offline;
+    }
+
+    private static Reason offline(String name, RestoreState state) {
+        return ReasonCode.RESOURCE_OFFLINE
+                .warns(
+                        name + " is offline during the restore of " + state.subject()
+                                + (state.error().isEmpty() ? "" : ": " + state.error()),
+                        state.remedy())
+                .about(name);
+    }
+
+    /**
+     * Why a unit must not start. Its files are unknown, so a restore that replaces any of the group's counts.
+     *
+     * @param volumes the directory with the mount points of the group's volumes
+     */
+    public static Optional<Reason> holdingBack(Path volumes, String unit) throws HostException {
+        for (Path root : RunFiles.list(volumes)) {
+            // A mounted snapshot, VOLUME@NAME, can contain the log of an earlier restore.
+            Optional<RestoreState> state = volumes.relativize(root).toString().contains("@")
+                    ? Optional.empty()
+                    : new RestoreLog(root).unfinished();
+            if (state.isPresent() && state.get().plan().replaces()) {
+                return Optional.of(offline(ResourceNames.unit(unit), state.get()));
+            }
+        }
+        return Optional.empty();
     }
 
     /** The resources through which clients reach files at or below the path. */

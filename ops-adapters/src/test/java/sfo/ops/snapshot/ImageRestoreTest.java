@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import sfo.ops.api.Call;
+import sfo.ops.exec.Exec;
+import sfo.ops.server.UnitAdapter;
 import sfo.ops.snapshot.files.Changes;
 import sfo.ops.snapshot.files.Hints;
 import sfo.ops.snapshot.files.Selection;
@@ -19,8 +22,11 @@ import sfo.ops.volume.SnapshotImages;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource;
 
 class ImageRestoreTest extends RestoreContract {
     @Override
@@ -132,5 +138,41 @@ class ImageRestoreTest extends RestoreContract {
         assertThat(root.resolve("other/file")).hasContent("later");
         restore("/other");
         assertThat(root.resolve("other/file")).hasContent("old");
+    }
+
+    @Test
+    void aUnitStartsOnlyAfterAReplacingRestore() throws Exception {
+        Path started = dir.resolve("started");
+        String systemctl = """
+    case $1 in
+      start) touch $0;;
+      stop) rm -f $0;;
+      show) echo LoadState=loaded; test -e $0 && echo ActiveState=active || echo ActiveState=inactive;;
+    esac
+    """;
+        Path runtime = Files.createDirectory(dir.resolve("units"));
+        var unit = new Resource.SystemdUnit("g", "db.service");
+        var units = new UnitAdapter(
+                new Exec(argv -> List.of("sh", "-c", systemctl, started.toString(), argv.get(1))),
+                "a",
+                List.of(unit.unit()),
+                runtime,
+                (group, name) -> RestoreLog.holdingBack(dir, name));
+        snapshot();
+        onVolume("echo new >data/docs/letter");
+        killAt("save", request(SNAPSHOT, "/data", "/data", false));
+        units.apply(unit, call());
+        assertThat(started).doesNotExist();
+        assertThat(units.holds(unit, units.inspect(unit, call()))).isTrue();
+        assertThat(units.waiting("g", unit.unit()).map(Reason::code)).contains("RESOURCE-OFFLINE");
+        units.revert(unit, Facts.NOTHING, call());
+        assertThat(runtime).isEmptyDirectory();
+
+        units.apply(unit, call());
+        resume();
+        assertThat(units.inspect(unit, call())).matches(facts -> facts.hasPlannedUpdate() && !units.holds(unit, facts));
+        killAt("copy", request(SNAPSHOT, "/data", "/copy", false));
+        units.apply(unit, call());
+        assertThat(started).as("during a restore that replaces nothing").exists();
     }
 }
