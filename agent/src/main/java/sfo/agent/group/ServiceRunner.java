@@ -19,6 +19,7 @@ import sfo.ops.api.ServiceRuns;
 import sfo.ops.api.ServiceRuns.Moved;
 import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.api.TakenAway;
+import sfo.ops.api.VolumeSnapshots;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Destination;
 import sfo.protocol.model.GroupDefinition;
@@ -157,7 +158,9 @@ final class ServiceRunner {
     }
 
     private ServiceRun ended(ServiceRun run, Outcome outcome, Exception e) {
-        return new ServiceRun(run.appliance(), run.started(), Optional.of(clock.instant()), outcome, text(e));
+        String code =
+                e instanceof VolumeSnapshots.Refused refused ? refused.reason().code() : "";
+        return new ServiceRun(run.appliance(), run.started(), Optional.of(clock.instant()), outcome, text(e), "", code);
     }
 
     private static String text(Exception e) {
@@ -165,6 +168,16 @@ final class ServiceRunner {
     }
 
     private String snap(String group, AutoService service, Instant at) throws HostException {
+        try {
+            return snapAndExpire(group, service, at);
+        } catch (ServiceRuns.ViewInUse busy) {
+            host.awaitSync(group, service, Call.within(RSYNC_TIMEOUT));
+            // The name must give the time of the data, not that of the schedule.
+            return snapAndExpire(group, service, clock.instant());
+        }
+    }
+
+    private String snapAndExpire(String group, AutoService service, Instant at) throws HostException {
         Call call = Call.within(RUN_TIMEOUT); // A snapshot of a mirror may be a full copy.
         String name = AutoRules.snapshot(service, host.snapshots(group, service, call), at);
         List<String> gone = new ArrayList<>(expire(group, service, at, call)); // Frees space first.

@@ -2,6 +2,7 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
@@ -137,6 +138,47 @@ class SnapshotRestoreIT extends Scenario {
         moveRestoreAndUndo();
     }
 
+    /** The image of the ext4 volume is a clone, or waits for the sync, depending on this machine's file system. */
+    @ParameterizedTest
+    @ValueSource(strings = {"btrfs", "zfs", "ext4"})
+    void snapshotsAndRestoresDoNotWaitForASync(String fileSystem) {
+        serveWith("--size 256M --fs " + fileSystem);
+        Path copy = a.home().resolve("copy");
+        a.sh("mkdir " + copy);
+        a.sh("""
+    cp $(command -v rsync) /run/rsync
+    cat >/run/slow <<'END'
+    #!/bin/sh
+    case "$*" in *--stats*/copy/) touch /run/stalled; until [ -e /run/go ]; do sleep 0.1; done;; esac
+    exec /run/rsync "$@"
+    END
+    chmod +x /run/slow; mount --bind /run/slow $(command -v rsync)
+    """);
+        a.sfo.must("auto create demo offsite --sync --volume tank --at @monthly --to " + copy);
+        var created = b.sfo.must("auto create demo all --snap --volume tank --at @monthly --keep 1000000");
+        assertThat(created.codes()).contains("AUTO-RETENTION-TOO-LARGE");
+        var sync = a.sfo.begin("auto run demo offsite");
+        until("the sync is transferring", () -> a.sh("ls /run").contains("stalled"));
+
+        var scheduled = a.sfo.begin("auto run demo all");
+        if (!fileSystem.equals("ext4")) {
+            until("the snapshot is taken", scheduled::isDone);
+            a.sfo.refused("SNAPSHOT-IN-USE", "snapshot destroy tank .sync-offsite -y");
+        }
+        // The health probes run several times while every share and LUN is offline.
+        a.failStep("restore-copy", "after hang-ms 7000");
+        a.sfo.must(RESTORE);
+        assertThat(a.sfo.attempt("check demo").codes()).doesNotContain("NOT-SERVED");
+        assertThat(a.log()).doesNotContain("restarting failed resources", ": repair 1 of");
+        assertServed(1);
+
+        assertThat(sync).isNotDone();
+        a.sh("touch /run/go");
+        assertThat(sync.join().exit()).as("%s", sync.join()).isZero();
+        assertThat(scheduled.join().exit()).as("%s", scheduled.join()).isZero();
+        assertThat(copy.resolve("data/file")).hasContent("2");
+    }
+
     private void serveWith(String volume) {
         boolean zfs = volume.contains("zfs");
         create(localServers().stepFaults().withoutVolume().tools(zfs ? "zfs-fuse" : "btrfs"));
@@ -154,10 +196,7 @@ class SnapshotRestoreIT extends Scenario {
         }
         cluster.serve();
         cluster.createVolumeAndShares(volume);
-        if (zfs) {
-            // zfs-fuse cannot allocate a LUN.
-            a.sh("cd " + TANK + "; mkdir luns; truncate -s 16M luns/vm-1");
-        }
+
         cluster.awaitMirrors(a, b);
         snapshotAndDamage();
     }

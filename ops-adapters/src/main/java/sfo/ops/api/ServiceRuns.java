@@ -30,6 +30,18 @@ public interface ServiceRuns {
      */
     record Moved(int moved, long bytes, int changed) {}
 
+    /** A snapshot cannot be taken now, because a sync is using the engine's only point-in-time view. */
+    final class ViewInUse extends HostException {
+        private static final long serialVersionUID = 1L;
+
+        public ViewInUse(String message) {
+            super(message);
+        }
+    }
+
+    /** Waits for the end of the sync that is reading the service's volume, if any. */
+    default void awaitSync(String group, AutoService service, Call call) throws HostException {}
+
     /** Throws if the service cannot run on this host, for example because its destination is missing. */
     void check(String group, AutoService service, Call call) throws HostException;
 

@@ -25,18 +25,19 @@ import sfo.protocol.model.Volume;
 record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
     private static final Duration CLEAN_UP = Duration.ofSeconds(30);
 
-    String sync(GroupDefinition group, AutoService service, Call call) throws HostException {
-        return new Copying(exec, place)
-                .withSnapshot(
-                        group.name(),
-                        service,
-                        call,
-                        snapshot -> snapshot.isPresent()
-                                ? copy(group, service, snapshot, call)
-                                : fromView(group, service, call));
+    /** @param unlock run once there is a snapshot. A copy of the live files must keep restores out until it ends */
+    String sync(GroupDefinition group, AutoService service, Runnable unlock, Call call) throws HostException {
+        return new Copying(exec, place).withSnapshot(group.name(), service, call, snapshot -> {
+            if (snapshot.isEmpty()) {
+                return fromView(group, service, unlock, call);
+            }
+            unlock.run();
+            return copy(group, service, snapshot, call);
+        });
     }
 
-    private String fromView(GroupDefinition group, AutoService service, Call call) throws HostException {
+    private String fromView(GroupDefinition group, AutoService service, Runnable unlock, Call call)
+            throws HostException {
         try {
             Optional<Path> view;
             try {
@@ -44,6 +45,7 @@ record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
             } catch (HostException e) {
                 return withoutView(group, service, e, call);
             }
+            view.ifPresent(any -> unlock.run());
             return copy(group, service, view, call);
         } catch (HostException e) {
             views.requireIntact(group.name(), service);

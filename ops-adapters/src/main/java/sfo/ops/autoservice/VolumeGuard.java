@@ -18,6 +18,20 @@ public interface VolumeGuard {
         return work.run();
     }
 
+    @FunctionalInterface
+    interface Sync<T> {
+        /** @param unlock to be run, on the same thread, once the sync reads only its snapshot */
+        T run(Runnable unlock) throws HostException;
+    }
+
+    /** Like {@link #exclusively}, but the sync can unlock the volume early. Its snapshot is protected until it ends. */
+    default <T> T syncing(String group, AutoService service, Call call, Sync<T> sync) throws HostException {
+        return sync.run(() -> {});
+    }
+
+    /** Waits for the end of the sync that is reading the volume, if any. */
+    default void awaitSync(String group, String volume, Call call) throws HostException {}
+
     default boolean isInUse(String group, String volume, String snapshot) throws HostException {
         return false;
     }

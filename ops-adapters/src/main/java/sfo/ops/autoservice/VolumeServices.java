@@ -247,7 +247,17 @@ public final class VolumeServices implements ServiceRuns {
 
     @Override
     public String syncRestorable(GroupDefinition group, AutoService service, Call call) throws HostException {
-        return exclusively(group.name(), service, call, tagged -> restorable.sync(group, service, tagged));
+        return guard.syncing(
+                group.name(),
+                service,
+                call,
+                unlock -> gate.pass(
+                        group.name(), service, call, tagged -> restorable.sync(group, service, unlock, tagged)));
+    }
+
+    @Override
+    public void awaitSync(String group, AutoService service, Call call) throws HostException {
+        guard.awaitSync(group, service.volume(), call);
     }
 
     @Override
@@ -260,6 +270,7 @@ public final class VolumeServices implements ServiceRuns {
                 call,
                 tagged -> restorable.describeStream(group, service, need(group.name(), service), tagged));
         snapshot(group.name(), service, name, call);
+
         return gate.pass(
                 group.name(),
                 service,

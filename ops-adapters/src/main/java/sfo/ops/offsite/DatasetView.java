@@ -28,7 +28,7 @@ record DatasetView(Exec exec, Zfs zfs, Path root, String snapshot) {
         mounts.unmount(SnapshotMounts.point(root, snapshot), call);
         Optional<String> dataset = Mounts.at(root).map(Mounts.Mount::source);
         if (dataset.isPresent() && zfs.isThere(dataset.get() + "@" + snapshot, call)) {
-            mounts.removeStaleClones(dataset.get(), call);
+            mounts.removeStaleClones(dataset.get(), origin -> origin.endsWith("@" + snapshot), call);
             zfs.needFree(call, "zfs", "destroy", "-r", dataset.get() + "@" + snapshot);
         }
     }

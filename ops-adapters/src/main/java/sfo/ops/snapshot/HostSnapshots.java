@@ -12,12 +12,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.ServiceRuns;
 import sfo.ops.api.TakenAway;
 import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.autoservice.Place;
@@ -44,6 +46,7 @@ import sfo.protocol.plan.Resource;
 public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     private static final Logger LOG = LoggerFactory.getLogger(HostSnapshots.class);
     private static final Duration WAIT = Duration.ofSeconds(10);
+    private static final Duration POLL = Duration.ofMillis(200);
     private static final ExecutorService RECOVERY = DaemonThreads.pool("snapshot-recovery");
 
     private final String self;
@@ -57,6 +60,9 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     private final Set<Catalog> clean = ConcurrentHashMap.newKeySet();
 
     private final Set<Catalog> recovering = ConcurrentHashMap.newKeySet();
+    private final Set<RunningSync> syncs = ConcurrentHashMap.newKeySet();
+
+    private record RunningSync(Catalog catalog, AutoService service) {}
 
     /** @param scratch a directory for lists of files */
     public HostSnapshots(
@@ -178,6 +184,48 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     }
 
     @Override
+    public <T> T syncing(String group, AutoService service, Call call, Sync<T> sync) throws HostException {
+        var running = new RunningSync(catalog(group, service.volume()), service);
+        return exclusively(group, service, call, () -> {
+            syncs.add(running);
+            try {
+                return sync.run(lock(running.catalog)::unlock);
+            } finally {
+                syncs.remove(running);
+            }
+        });
+    }
+
+    private Optional<AutoService> runningSync(Catalog catalog) {
+        return syncs.stream()
+                .filter(sync -> sync.catalog.equals(catalog))
+                .map(RunningSync::service)
+                .findAny();
+    }
+
+    @Override
+    public void awaitSync(String group, String volume, Call call) throws HostException {
+        while (runningSync(catalog(group, volume)).isPresent()) {
+            call.check("waiting for the sync of volume " + volume);
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+    }
+
+    private static String afterSync(Catalog catalog, AutoService sync) {
+        return "wait for the sync; or, to end it, run: sfo auto disable " + catalog.group() + " " + sync.name();
+    }
+
+    /** A sync removes its temporary snapshot without the lock, so nothing else may use or unmount it. */
+    private void requireNotTemporary(Catalog catalog, String id) throws Refused {
+        Optional<AutoService> sync = runningSync(catalog).filter(service -> id.equals(".sync-" + service.name()));
+        if (sync.isPresent()) {
+            throw new Refused(ReasonCode.SNAPSHOT_IN_USE.blocks(
+                    "auto-service " + sync.get().name() + " is copying snapshot " + id,
+                    afterSync(catalog, sync.get())));
+        }
+    }
+
+    @Override
     public boolean isInUse(String group, String volume, String snapshot) throws HostException {
         return catalog(group, volume).use(snapshot).isPresent();
     }
@@ -218,7 +266,15 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
             if (catalog.ids(call).stream().map(SnapshotName::shown).anyMatch(name::equals)) {
                 throw Invalid.exists("snapshot", name, "a name that is not in use");
             }
-            catalog.store().take(id, call);
+            try {
+                catalog.store().take(id, call);
+            } catch (ServiceRuns.ViewInUse e) {
+                throw new Refused(ReasonCode.VOLUME_BUSY.blocks(
+                        String.valueOf(e.getMessage()),
+                        runningSync(catalog)
+                                .map(sync -> afterSync(catalog, sync))
+                                .orElse("try again")));
+            }
             catalog.noteChange();
             return id;
         });
@@ -228,6 +284,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     public void destroy(String group, String volume, String id) throws HostException {
         Catalog catalog = catalog(group, volume);
         locked(catalog, "destroying a snapshot", call -> {
+            requireNotTemporary(catalog, id);
             Optional<Reason> use = catalog.use(id);
             if (use.isPresent()) {
                 throw new Refused(use.get());
@@ -241,6 +298,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     public Path mount(String group, String volume, String id) throws HostException {
         Catalog catalog = catalog(group, volume);
         return locked(catalog, "mounting a snapshot", call -> {
+            requireNotTemporary(catalog, id);
             if (!catalog.isMounted(id)) {
                 catalog.mount(id, catalog.point(id), call);
             }
@@ -252,6 +310,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     public void unmount(String group, String volume, String id) throws HostException {
         Catalog catalog = catalog(group, volume);
         locked(catalog, "unmounting a snapshot", call -> {
+            requireNotTemporary(catalog, id);
             access.unmount(catalog.point(id), call);
             return id;
         });
@@ -296,6 +355,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     public SnapshotRestore.Preview preview(SnapshotRestore request) throws HostException {
         Catalog catalog = catalog(request.group(), request.volume());
         return locked(catalog, "comparing a snapshot", call -> {
+            requireNotTemporary(catalog, request.snapshot());
             Optional<RestoreState> same = repeated(catalog, request);
             return same.isPresent()
                     ? same.get().plan()
@@ -309,6 +369,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     public Answer restore(SnapshotRestore request, Consumer<Progress> progress) throws HostException {
         Catalog catalog = catalog(request.group(), request.volume());
         return locked(catalog, "a restore", call -> {
+            requireNotTemporary(catalog, request.snapshot());
             Optional<RestoreState> same = repeated(catalog, request);
             RestoreSaga saga = saga(catalog, progress, call);
             return same.isPresent() ? saga.finish(same.get()) : saga.begin(request);

@@ -53,6 +53,13 @@ final class VolumeLock implements Cancellation {
         } catch (IOException e) {
             throw new HostException(what + " failed: " + e, e);
         } finally {
+            unlock();
+        }
+    }
+
+    /** Lets other jobs run before the calling job has ended. */
+    void unlock() {
+        if (lock.isHeldByCurrentThread()) {
             lock.unlock();
         }
     }

@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param ended empty while it runs, or if its end was never recorded
  * @param text a summary of the result or the error
  * @param task what the service was defined to do, from {@link #taskOf}; empty if an older agent recorded the run
+ * @param code the reason code, if the run was refused; otherwise empty
  */
 public record ServiceRun(
         String appliance,
@@ -19,9 +20,16 @@ public record ServiceRun(
         Optional<Instant> ended,
         Outcome outcome,
         String text,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) String task) {
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) String task,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) String code) {
     public ServiceRun {
         task = Objects.requireNonNullElse(task, "");
+        code = Objects.requireNonNullElse(code, "");
+    }
+
+    public ServiceRun(
+            String appliance, Instant started, Optional<Instant> ended, Outcome outcome, String text, String task) {
+        this(appliance, started, ended, outcome, text, task, "");
     }
 
     public ServiceRun(String appliance, Instant started, Optional<Instant> ended, Outcome outcome, String text) {
@@ -34,7 +42,7 @@ public record ServiceRun(
     }
 
     ServiceRun withTask(String other) {
-        return new ServiceRun(appliance, started, ended, outcome, text, other);
+        return new ServiceRun(appliance, started, ended, outcome, text, other, code);
     }
 
     public enum Outcome {

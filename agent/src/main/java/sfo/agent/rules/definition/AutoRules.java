@@ -294,11 +294,12 @@ public final class AutoRules {
     public static Optional<String> busy(List<Timetable.Entry> entries, Timetable.Entry wanted) {
         return entries.stream()
                 .filter(e -> e.running()
+                        && Timetable.waitsFor(wanted.service(), e.service())
                         && e.group().equals(wanted.group())
                         && e.service().volume().equals(wanted.service().volume()))
                 .findFirst()
                 .map(e -> "auto-service " + e.service().name() + " is running on volume "
                         + e.service().volume()
-                        + "; only one service runs on a volume at a time, so try again when it has finished");
+                        + "; try again when it has finished");
     }
 }

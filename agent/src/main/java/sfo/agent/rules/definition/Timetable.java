@@ -10,11 +10,9 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Invalid;
@@ -102,12 +100,11 @@ public final class Timetable {
 
     /**
      * Selects the services to start, at most one per volume. Missed runs start one at a time and only while nothing
-     * else runs, because all of them may be due after a failover.
+     * else runs, because all of them may be due after a failover. {@link #waitsFor} has the exception.
      */
     public static Turn turn(List<Entry> entries, Instant now) {
-        Set<String> busy = new HashSet<>();
-        entries.stream().filter(Entry::running).forEach(e -> busy.add(volume(e)));
-        int under = (int) entries.stream().filter(Entry::running).count();
+        List<Entry> running =
+                new ArrayList<>(entries.stream().filter(Entry::running).toList());
         List<Key> start = new ArrayList<>();
         Optional<Instant> look = Optional.empty();
         for (Entry entry : inOrder(entries, now)) {
@@ -118,18 +115,29 @@ public final class Timetable {
             }
             boolean missed = due.plus(MISSED).isBefore(now);
             int room = missed ? 1 : AT_ONCE;
-            if (under + start.size() < room && busy.add(volume(entry))) {
+            List<Entry> rivals = running.stream()
+                    .filter(other -> waitsFor(entry.service(), other.service()))
+                    .toList();
+            if (rivals.size() < room
+                    && rivals.stream().noneMatch(other -> volume(other).equals(volume(entry)))) {
+                running.add(entry);
                 start.add(entry.key());
             }
         }
         return new Turn(List.copyOf(start), look);
     }
 
-    /** Sorts the services by due time, earliest first. */
+    /** A snapshot does not wait for a sync, which can take days and reads only its own snapshot. */
+    public static boolean waitsFor(AutoService service, AutoService running) {
+        return service.kind() != AutoService.Kind.SNAP || running.kind() != AutoService.Kind.SYNC;
+    }
+
+    /** Sorts the services by due time, earliest first. Snapshots win a tie. */
     private static List<Entry> inOrder(List<Entry> entries, Instant now) {
         return entries.stream()
                 .filter(e -> e.due(now).isPresent())
                 .sorted(Comparator.comparing((Entry e) -> e.due(now).orElseThrow())
+                        .thenComparing(e -> e.service().kind() != AutoService.Kind.SNAP)
                         .thenComparing(Entry::group)
                         .thenComparing(e -> e.service().name()))
                 .toList();

@@ -294,4 +294,14 @@ class AutoRulesTest {
         assertThat(AutoRules.busy(List.of(wanted, runs), wanted).orElseThrow()).contains("auto-service s is running");
         assertThat(AutoRules.busy(List.of(wanted, elsewhere), wanted)).isEmpty();
     }
+
+    @Test
+    void aSnapshotStartsDuringASyncEvenIfItWasMissed() {
+        var sync = new Timetable.Entry("files", sync("/x"), Optional.empty(), true, false);
+        var snap = new Timetable.Entry("files", snap("s", 1, 1), Optional.empty(), false, false);
+        assertThat(AutoRules.busy(List.of(sync, snap), snap)).isEmpty();
+        assertThat(Timetable.turn(List.of(sync, snap), snap.service().since().plus(Duration.ofDays(40)))
+                        .start())
+                .containsExactly(snap.key());
+    }
 }

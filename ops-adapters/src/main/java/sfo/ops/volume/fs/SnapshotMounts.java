@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
@@ -143,6 +144,11 @@ public final class SnapshotMounts {
 
     /** Destroys the unmounted clones that a crash has left. They would keep their snapshots from being destroyed. */
     public void removeStaleClones(String dataset, Call call) throws HostException {
+        removeStaleClones(dataset, origin -> true, call);
+    }
+
+    /** Spares the clones of other snapshots, which another job may be about to mount. */
+    public void removeStaleClones(String dataset, Predicate<String> origins, Call call) throws HostException {
         for (String[] row : zfs.table(
                 3,
                 call,
@@ -155,7 +161,10 @@ public final class SnapshotMounts {
                 "-o",
                 "name,origin,mounted",
                 dataset.split("/", 2)[0])) {
-            if (isClone(row[0]) && row[1].matches(Pattern.quote(dataset) + "[/@].*") && row[2].equals("no")) {
+            if (isClone(row[0])
+                    && origins.test(row[1])
+                    && row[1].matches(Pattern.quote(dataset) + "[/@].*")
+                    && row[2].equals("no")) {
                 zfs.needFree(call, "zfs", "destroy", "-r", row[0]);
             }
         }

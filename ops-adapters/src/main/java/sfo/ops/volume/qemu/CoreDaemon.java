@@ -455,7 +455,7 @@ final class CoreDaemon {
     }
 
     /** Whether the daemon's only point-in-time view is in use: {@code nbd} for an image, or {@code fuse} for a mounted copy. */
-    boolean exportsInstant(String type, Call call) throws HostException {
+    synchronized boolean exportsInstant(String type, Call call) throws HostException {
         return daemon.execute(call, "query-block-exports", Map.of())
                 .valueStream()
                 .anyMatch(export -> export.path("id").asText().equals(INSTANT)
@@ -463,7 +463,7 @@ final class CoreDaemon {
     }
 
     /** Reverts {@link #holdInstant}, even if it was interrupted. */
-    void dropInstant(Call call) throws HostException {
+    synchronized void dropInstant(Call call) throws HostException {
         dropExported(INSTANT, call);
         if (isOver(FILTER, call)) {
             layOver(BACKING, call);

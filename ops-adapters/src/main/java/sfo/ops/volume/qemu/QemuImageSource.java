@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.ServiceRuns;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.SnapshotImages;
@@ -29,8 +30,8 @@ record QemuImageSource(Exec exec, QemuVolume side, Backing backing) implements S
         image.make();
         side.frozen.during(call, () -> {
             if (side.core.exportsInstant("fuse", call)) {
-                throw new HostException("a sync service is reading volume "
-                        + backing.volume().name() + "; try again when it has finished");
+                throw new ServiceRuns.ViewInUse("the built-in mirror cannot copy volume "
+                        + backing.volume().name() + " to an image while a sync is reading it");
             }
             side.core.holdInstant(backing, image, call);
             return image;
