@@ -100,6 +100,7 @@ public final class OverdueRules {
         return Optional.of(all.stream()
                 .filter(other -> other.state() == ServiceState.RUNNING
                         && other.group().equals(group)
+                        && Timetable.waitsFor(service, other.service())
                         && other.service().volume().equals(service.volume()))
                 .map(running -> running.service().name())
                 .findFirst()
@@ -110,8 +111,14 @@ public final class OverdueRules {
                                 + " If it hangs, disable and enable it, then start " + service.name()
                                 + " with sfo auto run.",
                         "sfo auto show " + group + " " + running))
-                .orElseGet(() ->
-                        new Overdue(summary, last + lastError(view), "sfo auto run " + group + " " + service.name())));
+                .orElseGet(() -> new Overdue(summary, last + lastError(view), whileIdle(view))));
+    }
+
+    /** An unfinished restore that refused the last run would refuse another. The history says how to end it. */
+    private static String whileIdle(ServiceView view) {
+        return view.runs().stream().limit(1).anyMatch(run -> run.code().equals(ReasonCode.VOLUME_BUSY.code()))
+                ? "sfo history " + view.group()
+                : "sfo auto run " + view.group() + " " + view.service().name();
     }
 
     private static String lastError(ServiceView view) {

@@ -150,4 +150,14 @@ class OverdueRulesTest {
                 .map(OverdueRules.Overdue::command)
                 .contains("sfo auto show g1 scrub");
     }
+
+    @Test
+    void suggestsNoRunWhileARestoreRefusesIt() {
+        begin(60);
+        history = history.endedBy(
+                new ServiceRun("a", minute(60), Optional.of(minute(60)), Outcome.FAILED, "", "", "VOLUME-BUSY"));
+        assertThat(OverdueRules.of(view(ServiceState.WAITING), List.of(), NOW))
+                .map(OverdueRules.Overdue::command)
+                .contains("sfo history g1");
+    }
 }
