@@ -5,9 +5,12 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
+import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.ReadLock;
 import sfo.ops.server.RunFiles;
 
 /** The files in a volume's {@code .sfo} that hold passwords, CHAP secrets, the domain account and Samba's ID mappings. */
@@ -20,7 +23,19 @@ public final class StateSecrets {
     private static final Pattern NEEDED = Pattern.compile(
             "private/(passdb|secrets)\\.tdb|state/(account_policy|group_mapping|share_info|winbindd_idmap)\\.tdb|chap/[^.].*");
 
+    /** Below this offset are the locks for opening a tdb. Every change holds a write lock at or above it. */
+    private static final int TDB_TRANSACTION_LOCK = 8;
+
+    private static final Duration LOCK_WAIT = Duration.ofSeconds(10);
+
     private StateSecrets() {}
+
+    /** Samba changes its databases in place. The other files are replaced atomically. */
+    private static byte[] read(Path file) throws IOException, HostException {
+        return file.toString().endsWith(".tdb")
+                ? ReadLock.read(file, TDB_TRANSACTION_LOCK, Call.within(LOCK_WAIT))
+                : Files.readAllBytes(file);
+    }
 
     /** Writes in place, because the agent puts back a database that is replaced. No server may be using {@code to}. */
     public static void copy(Path from, Path to) throws HostException {
@@ -31,7 +46,7 @@ public final class StateSecrets {
                     RunFiles.folder(to.resolve(directory), directory.equals("state") ? "rwxr-xr-x" : "rwx------");
                     try {
                         Files.setPosixFilePermissions(
-                                Files.write(to.resolve(path), Files.readAllBytes(file)),
+                                Files.write(to.resolve(path), read(file)),
                                 PosixFilePermissions.fromString("rw-------"));
                     } catch (IOException e) {
                         throw new HostException("cannot copy " + file + ": " + e, e);
