@@ -3,9 +3,11 @@ package sfo.agent.rules.offsite;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import sfo.agent.rules.definition.AutoRules;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Destination;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
@@ -19,7 +21,9 @@ public final class CopyAdvice {
     public static List<Reason> forCheck(GroupDefinition group, List<Views.SurveyView> surveys) {
         return surveys.stream().allMatch(survey -> survey.supports(Feature.COPY_OPTIONS))
                 ? group.services().stream()
-                        .flatMap(service -> keepsNothing(group, service, "").stream())
+                        .flatMap(service -> Stream.concat(
+                                keepsNothing(group, service, "").stream(),
+                                unaskedSecrets(group, service).filter(any -> hasSecrets(group)).stream()))
                         .toList()
                 : List.of();
     }
@@ -33,21 +37,35 @@ public final class CopyAdvice {
                 : Optional.empty();
     }
 
+    public static boolean copiesSecretsUnasked(AutoService service) {
+        return service.secrets().isEmpty() && service.copiesSecrets();
+    }
+
+    private static Optional<Reason> unaskedSecrets(GroupDefinition group, AutoService service) {
+        if (!copiesSecretsUnasked(service)) {
+            return Optional.empty();
+        }
+        return Optional.of(ReasonCode.COPY_HAS_SECRETS.warns(
+                "auto-service " + service.name() + " sends any passwords and CHAP secrets on volume " + service.volume()
+                        + " to " + service.destination(),
+                (service.syncsTo(Destination.Kind.ZFS) ? "an rsync destination" : "--no-secrets")
+                        + " leaves them out; to accept this, run: " + set(group, service) + " --secrets"));
+    }
+
+    private static boolean hasSecrets(GroupDefinition group) {
+        return !group.users().isEmpty()
+                || group.domain().isPresent()
+                || group.targets().stream().anyMatch(target -> target.chapUser().isPresent());
+    }
+
     public static List<Reason> forNew(GroupDefinition group, AutoService service) {
         if (service.kind() != AutoService.Kind.SYNC) {
             return List.of();
         }
         List<Reason> reasons = new ArrayList<>();
         keepsNothing(group, service, "upgrade every appliance, then ").ifPresent(reasons::add);
-        if (service.secrets().isEmpty() && service.copiesSecrets()) {
-            reasons.add(ReasonCode.COPY_HAS_SECRETS.warns(
-                    "this stream cannot leave out the passwords and CHAP secrets on volume " + service.volume(),
-                    "restrict access to the destination, or use an rsync destination"));
-        } else if (!service.copiesSecrets()
-                && (!group.users().isEmpty()
-                        || group.domain().isPresent()
-                        || group.targets().stream()
-                                .anyMatch(target -> target.chapUser().isPresent()))) {
+        unaskedSecrets(group, service).ifPresent(reasons::add);
+        if (!service.copiesSecrets() && hasSecrets(group)) {
             reasons.add(ReasonCode.COPY_OMITS.warns(
                     "the copy will have no passwords, CHAP secrets or domain account",
                     "to include them, run: " + set(group, service) + " --secrets"));
