@@ -118,6 +118,7 @@ record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
             Map<String, String> checksums = new HashMap<>(RsyncCopy.checksums(exec, metadata.directory(), call));
             checksums.remove(RsyncCopy.MANIFEST);
             checksums.remove(RsyncCopy.BEGUN);
+            views.requireIntact(group.name(), service);
             metadata.publish(call);
             CopyManifest manifest = new CopyManifest(
                     group, service, now, ids, true, snapshot.isPresent(), owners.isPresent(), checksums, Map.of());

@@ -84,6 +84,10 @@ public final class MountedViews implements SyncViews {
         return run.resolve(key).resolve("volume.json");
     }
 
+    private BlockStore store(String key) {
+        return new BlockStore(exec, data, key, run.resolve(key).resolve("store"));
+    }
+
     private Path point(String key) {
         return run.resolve(key).resolve("root");
     }
@@ -116,7 +120,8 @@ public final class MountedViews implements SyncViews {
         }
         RunFiles.folder(data.resolve(key), "rwx------");
         RunFiles.folder(point(key), "rwx------");
-        PointInTimeCopy copy = copies.copy(group, volume, data.resolve(key), run.resolve(key));
+        store(key).create(volume.bytes(), call);
+        PointInTimeCopy copy = copies.copy(group, volume, store(key).point(), run.resolve(key));
         copy.take(call);
         watchSpace(key, call.tag());
         if (!Files.isRegularFile(copy.disk())) {
@@ -145,7 +150,7 @@ public final class MountedViews implements SyncViews {
                 point(key).toString());
     }
 
-    /** Ends the sync's commands before the saved blocks fill the disk that also holds the journal. */
+    /** Ends the sync's commands before the saved blocks fill their store, or the disk that also holds the journal. */
     private void watchSpace(String key, String tag) {
         CountDownLatch closed = new CountDownLatch(1);
         watched.put(key, closed);
@@ -153,7 +158,8 @@ public final class MountedViews implements SyncViews {
                 () -> {
                     try {
                         while (!closed.await(250, TimeUnit.MILLISECONDS)) {
-                            if (new ScratchSpace(data).isExhausted()) {
+                            if (new ScratchSpace(data).isExhausted()
+                                    || store(key).isFull()) {
                                 outOfSpace.add(key);
                                 exec.endOrphans(tag, Call.within(Duration.ofSeconds(30)));
                             }
@@ -169,9 +175,11 @@ public final class MountedViews implements SyncViews {
 
     @Override
     public void requireIntact(String group, AutoService service) throws HostException {
-        if (outOfSpace.contains(key(group, service))) {
-            throw new HostException("the sync was stopped because the disk of " + data
-                    + " is nearly full. It needs room for the blocks that clients overwrite during a run");
+        String key = key(group, service);
+        if (outOfSpace.contains(key) || store(key).isFull()) {
+            throw new HostException(
+                    "the sync was stopped because the disk of " + data
+                            + " has too little free space. It needs twice the size of the blocks that clients overwrite during a run");
         }
     }
 
@@ -192,7 +200,8 @@ public final class MountedViews implements SyncViews {
                 Mounts.clearDead(exec, point(key), call);
                 // Removing the mount point also detaches the view in the namespaces of servers that started meanwhile.
                 RunFiles.delete(point(key));
-                copies.copy(group, volume, data.resolve(key), run.resolve(key)).drop(call);
+                copies.copy(group, volume, store(key).point(), run.resolve(key)).drop(call);
+                store(key).unmount(call);
             }
             RunFiles.delete(data.resolve(key));
             RunFiles.delete(run.resolve(key));

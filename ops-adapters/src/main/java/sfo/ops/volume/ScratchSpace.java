@@ -16,9 +16,18 @@ public record ScratchSpace(Path directory) {
         return !hasMargins(1);
     }
 
+    /** The bytes that may be used before the space is exhausted. */
+    public long spare() {
+        return beyondMargins(1);
+    }
+
     private boolean hasMargins(int count) {
+        return beyondMargins(count) >= 0;
+    }
+
+    private long beyondMargins(int count) {
         File store = CreatedDirectories.nearest(directory).toFile();
-        return store.getUsableSpace() >= count * Math.max(SplitBrainCopy.ROOM_LEFT, store.getTotalSpace() / 50);
+        return store.getUsableSpace() - count * Math.max(SplitBrainCopy.ROOM_LEFT, store.getTotalSpace() / 50);
     }
 
     /** The status text for an inconsistent replica. */

@@ -1,0 +1,79 @@
+package sfo.ops.offsite;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.exec.LoopDevice;
+import sfo.ops.server.RunFiles;
+import sfo.ops.volume.ScratchSpace;
+import sfo.ops.volume.fs.Mounts;
+
+/**
+ * A file system in a sparse file, which bounds a view's saved blocks even while no agent runs. When it is full, both
+ * engines invalidate the view and let the clients' writes pass.
+ *
+ * @param stores has a directory for each store
+ */
+record BlockStore(Exec exec, Path stores, String name, Path point) {
+    private static final String IMAGE = "store.img";
+    private static final long SMALLEST = 16L << 20;
+    private static final long OVERHEAD = 64L << 20;
+    private static final long NEARLY_FULL = 2L << 20;
+    /** Saved blocks are kept in a sparse file of the volume's size, and files on ext4 end at 16 TiB. */
+    private static final long LARGEST_ON_EXT4 = 15L << 40;
+
+    private static final Object SIZING = new Object();
+
+    void create(long volumeBytes, Call call) throws HostException {
+        Path image = stores.resolve(name).resolve(IMAGE);
+        synchronized (SIZING) {
+            // Half is left for other syncs, and for whatever else grows on the disk.
+            long bytes = Math.min(volumeBytes + volumeBytes / 16 + OVERHEAD, unpromised() / 2);
+            if (bytes < SMALLEST) {
+                throw new HostException("other syncs may need the free space of " + stores);
+            }
+            exec.need(call, "truncate", "--size=" + (bytes >> 20) + "M", image.toString());
+        }
+        boolean ext4 = volumeBytes <= LARGEST_ON_EXT4 && Exec.find("mkfs.ext4").isPresent();
+        if (ext4) {
+            exec.need(
+                    call,
+                    "mkfs.ext4",
+                    "-qF",
+                    "-b4096",
+                    "-m0",
+                    "-N64",
+                    "-O^has_journal,^resize_inode,sparse_super2",
+                    "-Enum_backup_sb=0",
+                    image.toString());
+        } else {
+            exec.need(call, "mkfs.xfs", "-q", "-lsize=64m", image.toString());
+        }
+        RunFiles.folder(point, "rwx------");
+        try (LoopDevice loop = LoopDevice.over(image)) {
+            // This only spares the page cache, and not every file system supports it.
+            exec.run(call, "losetup", "--direct-io=on", loop.path().toString());
+            exec.need(call, "mount", "-t", ext4 ? "ext4" : "xfs", loop.path().toString(), point.toString());
+        } catch (IOException e) {
+            throw new HostException(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** The spare space, less the size of the other stores. */
+    private long unpromised() throws HostException {
+        return new ScratchSpace(stores).spare()
+                - RunFiles.list(stores).stream()
+                        .mapToLong(other -> other.resolve(IMAGE).toFile().length())
+                        .sum();
+    }
+
+    boolean isFull() {
+        return point.toFile().getUsableSpace() < NEARLY_FULL && point.toFile().exists();
+    }
+
+    void unmount(Call call) throws HostException {
+        Mounts.clearDead(exec, point, call);
+    }
+}
