@@ -61,6 +61,13 @@ public final class NewSite {
                     "An empty block device or a file for a volume. Required for each member if the volume had one before.")
     Map<String, String> backings = new LinkedHashMap<>();
 
+    @Option(
+            names = "--location",
+            paramLabel = "VOLUME=PLACE",
+            description =
+                    "A new btrfs subvolume or ZFS dataset, as for cdp create --btrfs or --zfs. Required if the volume was one.")
+    Map<String, String> locations = new LinkedHashMap<>();
+
     @Option(names = "--size", paramLabel = "VOLUME=SIZE", description = "A new size for a volume.")
     Map<String, String> sizes = new LinkedHashMap<>();
 
@@ -72,7 +79,7 @@ public final class NewSite {
 
     private final List<String> unplaced = new ArrayList<>();
 
-    /** The {@code --backing} options that {@link #file} lacked. A former device's name may be another disk's now. */
+    /** The options that {@link #file} lacked. The name of a former device or pool may be another's now. */
     public List<String> missingBackings() {
         return List.copyOf(unplaced);
     }
@@ -168,6 +175,11 @@ public final class NewSite {
                 throw new Invalid("--backing", key, Subcommand.oneOf(places));
             }
         }
+        for (String key : locations.keySet()) {
+            if (old.volume(key).filter(Volume::bySnapshots).isEmpty()) {
+                throw new Invalid("--location", key, "a volume that was created with --btrfs or --zfs");
+            }
+        }
         for (String key : sizes.keySet()) {
             if (!volumes.contains(key)) {
                 throw new Invalid("--size", key, Subcommand.oneOf(volumes));
@@ -182,7 +194,18 @@ public final class NewSite {
                     .ifPresent(path -> devices.put(member, path));
         }
         Entry entry = GroupExport.of(volume).put("size", sizes.getOrDefault(volume.name(), ""));
-        if (entry.values.remove("backing") != null || !(volume.hasManagedMirror() || volume.bySnapshots())) {
+        String location = locations.getOrDefault(volume.name(), "");
+        if (!location.isEmpty() && !devices.isEmpty()) {
+            throw new Invalid("volume", volume.name(), "either --location or --backing");
+        }
+        if (volume.bySnapshots() && devices.isEmpty()) {
+            if (location.isEmpty()) {
+                unplaced.add(
+                        "--location " + volume.name() + (volume.dataset().isPresent() ? "=POOL/DATASET" : "=PATH"));
+            }
+            return entry.put(Entry.word(volume.fileSystem()), location).values;
+        }
+        if (entry.values.remove("backing") != null || !volume.hasManagedMirror()) {
             chosen.stream()
                     .filter(member -> !devices.containsKey(member))
                     .forEach(member -> unplaced.add("--backing " + volume.name() + ":" + member + "=PATH"));
