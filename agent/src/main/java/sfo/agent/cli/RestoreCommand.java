@@ -167,12 +167,13 @@ final class RestoreCommand extends Subcommand {
                 operations().appliance().appliances(),
                 here.appliances()));
         if (!site.missingBackings().isEmpty()) {
-            String needed = "To restore it, name the new disks: " + String.join(" ", site.missingBackings())
+            String needed = "To restore it, name the new storage: " + String.join(" ", site.missingBackings())
                     + ". Or create the group and its volumes yourself, and add --into-empty";
             return dryRun
                     ? Answer.done(checked + " " + needed)
                     : Answer.of(
-                            ExitCode.USAGE, "Group " + group + " had its own disks. No changes were made. " + needed);
+                            ExitCode.USAGE,
+                            "Group " + group + " had its own disks or pools. No changes were made. " + needed);
         }
         ApplyPlan plan = StandaloneFile.read(Path.of(group), file, top -> ApplyPlan.of(top, here, false));
         requireSuitableVolumes(source, plan.outcome());
@@ -214,8 +215,9 @@ final class RestoreCommand extends Subcommand {
     private Answer carryOut(Source source, ApplyPlan plan) {
         session().console.onDetach("sfo: detached; only the current step continues. To finish, repeat the command.");
         List<Supplier<Answer>> steps = new ArrayList<>();
-        steps.add(() -> session().await(restores().begin(source)));
-        plan.steps().forEach(step -> steps.add(() -> create((ApplyPlan.Command) step)));
+        Supplier<Answer> record = () -> session().await(restores().begin(source));
+        steps.add(record);
+        plan.steps().forEach(step -> steps.addAll(List.of(() -> create((ApplyPlan.Command) step), record)));
         steps.add(() -> session().follow(news -> restores().fill(source, operator(), news), steps()));
         steps.add(() -> {
             restoreSettings(source.group());

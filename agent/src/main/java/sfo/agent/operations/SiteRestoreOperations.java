@@ -43,7 +43,7 @@ public interface SiteRestoreOperations {
     /** Refuses if a member of the planned group lacks a tool, or uses one of the users' names or IDs differently. */
     CompletionStage<Answer> checkMembers(Source source, GroupDefinition planned);
 
-    /** Records that the group which is created next belongs to this restore. */
+    /** Records that the group, which need not exist yet, and its empty volumes belong to this restore. */
     CompletionStage<Answer> begin(Source source);
 
     /** Restores the data, and then starts the shares and targets. */

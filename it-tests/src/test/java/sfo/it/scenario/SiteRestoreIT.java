@@ -87,6 +87,41 @@ class SiteRestoreIT extends Scenario {
     }
 
     @Test
+    void aRestoreYieldsToADestroyAndAMoveAndFinishesAfterAFailover(@TempDir Path vault) {
+        serve(localServers().tools("rsync").beforeStart(HostFiles::separateEtc));
+        HostFiles.writeLetter(a, "data");
+        a.sh("umask 077; echo secret-8c1f0-x >/run/secret");
+        a.sfo.must("user add demo alice --password /run/secret");
+        a.sfo.must("auto create demo copy --sync --secrets --at @monthly --to " + vault);
+        a.sfo.must("auto run copy");
+        create(localServers().beforeStart(HostFiles::separateEtc));
+        cluster.start();
+        cluster.nodes().forEach(node -> HostFiles.holdRsync(node, "--delete-before"));
+        String restore = "restore demo -y --verbose --from " + vault;
+
+        var destroyed = beginHeld(a, restore);
+        a.sfo.must("cdp destroy demo/tank -y");
+        until("the destroy has ended the restore", destroyed::isDone);
+        assertThat(destroyed.join().exit()).isNotZero();
+
+        var moved = beginHeld(a, restore);
+        a.sh("head -c 8M /dev/urandom >" + TANK + "/data/.partial");
+        cluster.awaitMirrors(a, b);
+        a.sfo.whenReady("move demo --to b");
+        until("the move has ended the restore", moved::isDone);
+        assertThat(moved.join().exit()).isNotZero();
+        assertThat(moved.join().out()).contains("MiB written");
+
+        cluster.awaitMirrors(b, a);
+        var unused = beginHeld(b, restore);
+        cluster.failOverTo(a);
+        a.sfo.must(restore);
+        HostFiles.assertLetterServed(cluster);
+        assertThat(a.sh("ls -A " + TANK + "/data")).doesNotContain(".partial");
+        assertThat(definition(a).path("services")).hasSize(1);
+    }
+
+    @Test
     void aSyncIsFromOnePointInTimeAndLeavesNothingBehind() {
         serve(realServers().tools("rsync"));
         syncThroughWritesAKillAndAMove();
@@ -113,16 +148,20 @@ class SiteRestoreIT extends Scenario {
         HostFiles.holdRsync(a, "--stats");
         var held = beginHeldSync();
         a.sh("cd " + TANK + "; echo after. | dd of=luns/disk conv=notrunc; touch data/later; sync -f .");
-        assertThat(Integer.parseInt(
-                        a.sh("du -sm " + a.data() + "/sync | cut -f1").strip()))
-                .isLessThan(16);
+        assertThat(savedMebibytes()).isLessThan(16);
         a.sh("rm /run/held");
         assertThat(held.join().exit()).isZero();
         assertThat(a.sh("cd /run/vault; cat luns/disk; ls data")).isEqualTo("before\n");
 
+        // On a disk of this size, the saved blocks may take 66 MiB.
+        a.sh("mount -t tmpfs -o size=260M small " + a.data() + "/sync");
+        String overwrite = "yes | dd of=" + TANK + "/large bs=1M count=72 iflag=fullblock conv=notrunc,fsync";
+        a.sh(overwrite);
         held = beginHeldSync();
         a.killAgent();
         held.join();
+        a.sh(overwrite + " && rm " + TANK + "/large");
+        assertThat(savedMebibytes()).isBetween(50, 67);
         a.start();
         until("the sync is scheduled", () -> a.sfo.run("auto show copy").out().contains("WAITING"));
         assertNoView();
@@ -136,9 +175,17 @@ class SiteRestoreIT extends Scenario {
     }
 
     private CompletableFuture<Reply> beginHeldSync() {
-        a.sh("rm -f /run/held");
-        var run = a.sfo.begin("auto run copy");
-        until("rsync has started", () -> run.isDone() || a.succeeds("test -e /run/held"));
+        return beginHeld(a, "auto run copy");
+    }
+
+    private int savedMebibytes() {
+        return Integer.parseInt(a.sh("du -sm " + a.data() + "/sync | cut -f1").strip());
+    }
+
+    private CompletableFuture<Reply> beginHeld(Node node, String command) {
+        node.sh("rm -f /run/held");
+        var run = node.sfo.begin(command);
+        until("rsync has started", () -> run.isDone() || node.succeeds("test -e /run/held"));
         assertThat(run).isNotDone();
         return run;
     }

@@ -31,6 +31,9 @@ class ZfsSiteRestoreIT extends Scenario {
         assertThat(a.sfo.must("auto create demo stream --sync --at @monthly --to zfs:///back/tank")
                         .out())
                 .contains("COPY-HAS-SECRETS");
+        assertThat(a.sfo.check().out()).contains("COPY-HAS-SECRETS");
+        a.sfo.must("auto set demo stream --secrets");
+        assertThat(a.sfo.check().out()).doesNotContain("COPY-HAS-SECRETS");
         a.sfo.must("auto run stream");
         a.sh("cd " + TANK + "/data; ln letter hard; chown alice letter");
         // This file takes more than half of the pool.
@@ -57,6 +60,12 @@ class ZfsSiteRestoreIT extends Scenario {
         String restore = "restore demo -y --from zfs:///back/tank";
         a.sfo.refused("RESTORE-TARGET-IN-USE", restore);
         restore += " --from zfs:///back/docs";
+        assertThat(a.sfo.expect(2, restore + " --into-empty").text()).contains("--location docs=");
+        restore += " --location docs=own/papers";
+        a.sfo.must("cdp create demo/tank --size 128M --fs zfs");
+        a.sh("zfs create -o mountpoint=none demo.tank/home");
+        assertThat(a.sfo.attempt(restore + " --into-empty").text()).contains("demo.tank/home");
+        a.sh("zfs destroy demo.tank/home");
         HostFiles.holdRsync(a, "--remove-source-files");
         var interrupted = a.sfo.begin(restore + " --into-empty");
         until("files are being moved", () -> interrupted.isDone() || a.succeeds("test -e /run/held"));
@@ -64,7 +73,15 @@ class ZfsSiteRestoreIT extends Scenario {
         a.killAgent();
         a.start();
         a.sfo.awaitReason("RESTORE-UNFINISHED");
+        a.sh("rm /run/held");
+        var moved = a.sfo.begin(restore);
+        until("the first volume is being restored", () -> a.succeeds("rm /run/held"));
+        until("the second volume is being restored", () -> a.succeeds("test -e /run/held"));
+        a.sfo.whenReady("move demo --to b");
+        assertThat(moved.join().exit()).isNotZero();
+        b.sfo.whenReady("move demo --to a");
         a.sfo.must(restore);
+        assertThat(a.sh("zfs list -Hr -o name own")).contains("own/papers").doesNotContain("docs");
         assertThat(a.sh("cat " + TANK + "/../docs/data/letter")).isEqualTo(HostFiles.LETTER);
         assertThat(a.sh("zpool history back")).isEqualTo(history);
         assertThat(a.sh("zfs list -Hr -t all -o name demo.tank")).isEqualTo("demo.tank\ndemo.tank/home\n");

@@ -41,6 +41,9 @@ public interface SiteCopies {
 
     Content content(String group, String volume, List<Copy> copies) throws HostException;
 
+    /** Marks the volume, if it is empty, so that any member knows that it belongs to this restore. */
+    void reserve(String group, Volume volume, List<Copy> copies, Call call) throws HostException;
+
     /** Fills an empty volume with data and secrets, or continues to. No server may be running. */
     void restore(GroupDefinition group, Volume volume, List<Copy> copies, Call call) throws HostException;
 

@@ -52,7 +52,9 @@ import sfo.ops.network.Namespace;
 import sfo.ops.network.Network;
 import sfo.ops.network.gate.AddressGate;
 import sfo.ops.network.gate.NetworkChecks;
+import sfo.ops.offsite.EndingRestores;
 import sfo.ops.offsite.MountedViews;
+import sfo.ops.offsite.RunningRestores;
 import sfo.ops.offsite.VolumeRestores;
 import sfo.ops.restore.RestoreGuards;
 import sfo.ops.server.GroupServers;
@@ -203,6 +205,7 @@ public final class LinuxHost implements Host, AutoCloseable {
                 mirror::disk,
                 this::mountPoint,
                 offline::withheld));
+        RunningRestores siteRestores = new RunningRestores(exec, settings.run().resolve("site-restores"));
         families.put("unit", List.of(units));
         families.put(
                 "volume",
@@ -210,8 +213,8 @@ public final class LinuxHost implements Host, AutoCloseable {
                         new AfterDrills(mirror.primary(), drills),
                         mirror.mirrored(),
                         checker,
-                        new FileSystemMount(exec, mirror::disk),
-                        new PoolImport(exec, mirror::disk)));
+                        new EndingRestores<>(new FileSystemMount(exec, mirror::disk), siteRestores),
+                        new EndingRestores<>(new PoolImport(exec, mirror::disk), siteRestores)));
         families.put("network", network.adapters());
         families.put(
                 "share",
@@ -247,7 +250,7 @@ public final class LinuxHost implements Host, AutoCloseable {
                 volumeSnapshots,
                 views,
                 settings.data().resolve("sync"));
-        siteCopies = new VolumeRestores(exec, new Zfs(exec, List.of()), mounted, settings.appliance());
+        siteCopies = new VolumeRestores(exec, new Zfs(exec, List.of()), mounted, siteRestores);
         families.put("auto-service", List.of(services.adapter()));
         fences = new FenceAgents(exec, settings.peers());
         found = new StorageScanner(exec, ownMirror.records());

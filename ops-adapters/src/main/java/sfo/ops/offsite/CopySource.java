@@ -21,6 +21,9 @@ interface CopySource {
 
     Check check(Copy copy, Call call) throws HostException;
 
+    /** Throws if a restore would replace something that the empty volume's directory does not show. */
+    default void requireVacant(Copy copy, String group, Volume volume, Call call) throws HostException {}
+
     /** Where a copy is restored to, and the rsync options for that. */
     record Target(GroupDefinition group, Volume volume, Path root, List<String> options) {
         /** Creates a directory for restored files. A link that came from the copy must not lead out of the volume. */

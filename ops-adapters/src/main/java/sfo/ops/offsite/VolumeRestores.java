@@ -32,7 +32,7 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /** Restores mounted volumes from off-site copies, and tracks its progress in a {@link RestoreMark} on each. */
-public record VolumeRestores(Exec exec, Zfs zfs, Place place, String appliance) implements SiteCopies {
+public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores running) implements SiteCopies {
     private static final String BY_HAND =
             "To get its files anyway, create the group and the volume, and copy them with rsync; see \"Restoring data\" in the manual";
 
@@ -109,15 +109,40 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, String appliance) 
     }
 
     @Override
-    public void restore(GroupDefinition group, Volume volume, List<SiteCopies.Copy> copies, Call untagged)
+    public void reserve(String group, Volume volume, List<SiteCopies.Copy> copies, Call call) throws HostException {
+        if (content(group, volume.name(), copies) == SiteCopies.Content.EMPTY) {
+            for (SiteCopies.Copy copy : copies) {
+                source(copy.location()).requireVacant(copy, group, volume, call);
+            }
+            mark(
+                    group,
+                    volume.name(),
+                    new RestoreMark(origin(volume.name(), copies), List.of(), SiteCopies.Content.COPYING));
+        }
+    }
+
+    @Override
+    public void restore(GroupDefinition group, Volume volume, List<SiteCopies.Copy> copies, Call call)
+            throws HostException {
+        running.restore(group.name(), call, tagged -> {
+            WrittenBytes written = new WrittenBytes(place.root(group.name(), volume.name()), call.progress());
+            written.report();
+            try {
+                fill(group, volume, copies, tagged);
+            } finally {
+                written.stop();
+            }
+        });
+    }
+
+    private void fill(GroupDefinition group, Volume volume, List<SiteCopies.Copy> copies, Call call)
             throws HostException {
         Path root = place.root(group.name(), volume.name());
-        Call call = new Call("restore " + appliance + " " + root, untagged.deadlineNanos(), untagged.progress());
+        reserve(group.name(), volume, copies, call);
         SiteCopies.Content content = content(group.name(), volume.name(), copies);
         if (content == SiteCopies.Content.FOREIGN || content == SiteCopies.Content.FINISHED) {
             throw new HostException("volume " + volume.name() + " contains other data, and was not changed");
         }
-        exec.endOrphans(call.tag(), call);
         List<String> digests =
                 copies.stream().map(copy -> copy.manifest().digest()).toList();
         if (content == SiteCopies.Content.COPIED

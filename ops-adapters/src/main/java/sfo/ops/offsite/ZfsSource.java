@@ -1,6 +1,7 @@
 package sfo.ops.offsite;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -85,11 +86,41 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
     }
 
     @Override
+    public void requireVacant(Copy copy, String group, Volume volume, Call call) throws HostException {
+        for (String child : copy.manifest().datasets().keySet()) {
+            String name = root(group, volume) + "/" + child;
+            if (local.isThere(name, call)) {
+                throw new HostException("dataset " + name + " exists, and the restore would replace it; rename it");
+            }
+        }
+    }
+
+    private static String root(String group, Volume volume) {
+        return volume.dataset().orElse(volume.pool(group));
+    }
+
+    @Override
     public void restore(Copy copy, CopySource.Target target, Call call) throws HostException {
         Volume volume = target.volume();
-        String root = volume.dataset().orElse(volume.pool(target.group().name()));
+        String root = root(target.group().name(), volume);
         String staging =
                 root.split("/", 2)[0] + "/sfo-restore." + target.group().name() + "." + volume.name();
+        try {
+            restoreThrough(staging, copy, target, call);
+        } catch (HostException e) {
+            try {
+                // The restore may continue on another member. The call has no tag, so stopping the restore spares it.
+                destroy(staging, Call.within(Duration.ofSeconds(20)));
+            } catch (HostException left) {
+                e.addSuppressed(left);
+            }
+            throw e;
+        }
+    }
+
+    private void restoreThrough(String staging, Copy copy, CopySource.Target target, Call call) throws HostException {
+        Volume volume = target.volume();
+        String root = root(target.group().name(), volume);
         String received = staging + "/received";
         List<String> children = children(copy, call).stream()
                 .filter(copy.manifest().datasets()::containsKey)
@@ -147,16 +178,19 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
     }
 
     private void moveFiles(String received, String path, CopySource.Target target, Call call) throws HostException {
+        Volume volume = target.volume();
+        // Only the datasets of a volume's own pool may be mounted in it. Others would block a move.
+        Path from = volume.hasPool()
+                ? target.root().resolve(".sfo/received")
+                : Path.of("/run/sfo-restore", target.group().name(), volume.name());
         // The mount points of a volume's own pool are relative to the volume's parent directory.
-        Path base = target.volume().hasPool() ? Path.of("/", target.volume().name()) : target.root();
-        String directory = ".sfo/received";
+        Path point = volume.hasPool() ? Path.of("/", volume.name(), ".sfo/received") : from;
         for (Map.Entry<String, String> acl :
                 new ZfsFeatures(local).aclProperties(received, call).entrySet()) {
             local.set(acl.getKey(), acl.getValue(), received, call);
         }
-        local.set("mountpoint", base.resolve(directory).toString(), received, call);
+        local.set("mountpoint", point.toString(), received, call);
         mount(received, call);
-        Path from = target.root().resolve(directory);
         if (Mounts.at(from).isEmpty()) {
             throw new HostException("dataset " + received + " is not mounted at " + from);
         }

@@ -58,7 +58,8 @@ class RoundTripTest extends Sandbox {
                             argv.stream())
                     .map(word -> word.replaceFirst("^(--rsh=)?ssh\\b", "$1" + dir + "/ssh"))
                     .toList());
-    private final VolumeRestores restores = new VolumeRestores(exec, new Zfs(exec, List.of()), place("new"), "c");
+    private final VolumeRestores restores = new VolumeRestores(
+            exec, new Zfs(exec, List.of()), place("new"), new RunningRestores(exec, dir.resolve("running")));
     private final String vault = dir + "/vault/copy";
     private GroupDefinition group = Services.DEFINITION;
 

@@ -155,7 +155,7 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
         return intoEmpty || !contents.equals(Set.of(Content.EMPTY)) || Files.exists(begun.resolve(group.name()))
                 ? Optional.empty()
                 : Optional.of(ReasonCode.RESTORE_TARGET_IN_USE.blocks(
-                        "group " + group.name() + " exists", "if you created it for this restore, add --into-empty"));
+                        "group " + group.name() + " exists", "if it was created for this restore, add --into-empty"));
     }
 
     @Override
@@ -192,6 +192,12 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
     public CompletionStage<Answer> begin(SiteRestoreOperations.Source source) {
         return onHost(() -> {
             Durable.write(begun.resolve(source.group().name()), new byte[0]);
+            String name = source.group().name();
+            for (Volume volume : known(name).isPresent() ? current(name).volumes() : List.<Volume>of()) {
+                if (source.group().volume(volume.name()).isPresent()) {
+                    host().reserve(name, volume, source.of(volume.name()), Call.within(Duration.ofMinutes(1)));
+                }
+            }
             return Answer.done("");
         });
     }
@@ -228,9 +234,13 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
         for (String name : names) {
             long start = System.nanoTime();
             String title = "Restore the data of volume " + name;
-            progress.accept(new Progress("restore", name, title, "running", 0, ""));
+            Call call = new Call(
+                    "",
+                    start + LIMIT.toNanos(),
+                    written -> progress.accept(new Progress(
+                            "restore", name, title, "running", (System.nanoTime() - start) / 1_000_000, written)));
             try {
-                host().restore(group, group.volume(name).orElseThrow(), source.of(name), Call.within(LIMIT));
+                host().restore(group, group.volume(name).orElseThrow(), source.of(name), call);
             } catch (HostException e) {
                 throw String.valueOf(e.getMessage()).matches("(?s).*(No space left|out of space).*")
                         ? new HostException(e.getMessage() + "; to make room, see: sfo cdp grow --help", e)
