@@ -157,7 +157,7 @@ public final class StepRunner implements AutoCloseable {
      */
     public CompletionStage<Outcome> settle(String saga, Step step, Supplier<String> unless) {
         return acting(step, false, () -> {
-            host.endOrphans(tag(saga, step), call(saga, step));
+            host.endOrphans(tag(saga, step), working(saga, step));
             if (!holds(saga, step)) {
                 actUnless(saga, step, unless);
             }
@@ -199,15 +199,13 @@ public final class StepRunner implements AutoCloseable {
             evicted.add(holder);
         };
         return acting(step, true, () -> {
-                    host.endOrphans(tag(saga, step), call(saga, step));
-                    Call call = call(saga, step);
+                    host.endOrphans(tag(saga, step), working(saga, step));
+                    Call call = working(saga, step);
                     adapter(step.resource())
                             .revert(
                                     step.resource(),
                                     before,
-                                    before.forcesUnmount()
-                                            ? new Call(call.tag(), call.deadlineNanos(), onEviction)
-                                            : call);
+                                    before.forcesUnmount() ? call.reportingTo(onEviction) : call);
                     return null;
                 })
                 .thenApply(outcome -> new Outcome(outcome.error(), outcome.millis(), List.copyOf(evicted)));
@@ -283,7 +281,7 @@ public final class StepRunner implements AutoCloseable {
 
     private Void act(String saga, Step step) throws HostException {
         try {
-            adapter(step.resource()).apply(step.resource(), call(saga, step));
+            adapter(step.resource()).apply(step.resource(), working(saga, step));
         } catch (HostException | RuntimeException e) {
             boolean holdsAfterAll;
             try {
@@ -346,6 +344,14 @@ public final class StepRunner implements AutoCloseable {
 
     private static Call call(String saga, Step step) {
         return Call.of(tag(saga, step), Duration.ofMillis(step.limitMillis()));
+    }
+
+    /** The call for changing a resource. A step on a volume has time for as long as it makes progress. */
+    private Call working(String saga, Step step) {
+        Call call = call(saga, step);
+        return step.resource() instanceof Resource.OfVolume storage
+                ? host.mirror().whileProgressing(step.resource().group(), storage.volume(), call)
+                : call;
     }
 
     static String tag(String saga, Step step) {

@@ -88,7 +88,8 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
             String appliance,
             Volume volume,
             MirrorMessage request,
-            CompletableFuture<MirrorMessage.ReplicaCreated> reply) {}
+            CompletableFuture<MirrorMessage.ReplicaCreated> reply,
+            Runnable onWorking) {}
 
     /** Forwards a command to the {@link Services} actor. */
     public record ToServices(Services.Command command) {}
@@ -111,7 +112,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     private final ActorRef<DrillTimer.Command> drills;
     private final ActorRef<Ticker.Command> ticker;
     private final Map<String, ActorRef<GroupMember.Command>> members = new HashMap<>();
-    private final Map<String, CompletableFuture<MirrorMessage.ReplicaCreated>> replicas = new HashMap<>();
+    private final Map<String, AskReplica> replicas = new HashMap<>();
     private final Map<String, CompletableFuture<SurveyView>> surveys = new HashMap<>();
 
     public static Behavior<Object> create(GroupEnvironment around) {
@@ -182,6 +183,9 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 .onCommand(
                         MirrorMessage.ReplicaCreated.class,
                         (known, m) -> Effect().none().thenRun(s -> replicaCreated(m)))
+                .onCommand(
+                        MirrorMessage.ReplicaWorking.class,
+                        (known, m) -> Effect().none().thenRun(s -> replicaWorking(m)))
                 .onCommand(
                         MirrorMessage.Sums.class,
                         (known, m) ->
@@ -324,15 +328,21 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
 
     private void askReplica(AskReplica c) {
         replicas.put(
-                c.appliance() + " " + c.request().group() + " " + c.volume().name(), c.reply());
+                c.appliance() + " " + c.request().group() + " " + c.volume().name(), c);
         around.peers().tell(c.appliance(), c.request());
     }
 
     private void replicaCreated(MirrorMessage.ReplicaCreated m) {
-        CompletableFuture<MirrorMessage.ReplicaCreated> asked =
-                replicas.remove(m.from() + " " + m.group() + " " + m.volume());
+        AskReplica asked = replicas.remove(m.from() + " " + m.group() + " " + m.volume());
         if (asked != null) {
-            asked.complete(m);
+            asked.reply().complete(m);
+        }
+    }
+
+    private void replicaWorking(MirrorMessage.ReplicaWorking m) {
+        AskReplica asked = replicas.get(m.from() + " " + m.group() + " " + m.volume());
+        if (asked != null) {
+            asked.onWorking().run();
         }
     }
 

@@ -16,6 +16,7 @@ import sfo.agent.rules.member.core.Link;
 import sfo.agent.rules.member.replication.MirrorInput;
 import sfo.agent.rules.member.replication.MirrorTask;
 import sfo.agent.rules.member.replication.ReplicationMachine;
+import sfo.agent.runtime.KeepAlive;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
@@ -29,6 +30,7 @@ import sfo.protocol.peer.MirrorMessage;
 final class MirrorTasks {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Duration BEGIN_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration KEEP_ALIVE = Duration.ofSeconds(3);
 
     private final GroupEnvironment around;
 
@@ -204,20 +206,26 @@ final class MirrorTasks {
 
     /** Creates or prepares a replica and answers the peer. The stage's value is the error, if any. */
     CompletionStage<Optional<String>> provision(MirrorMessage request, Volume volume) {
-        return around.runner()
-                .blocking(() -> ReplicaRequests.carryOut(mirror(), around.self(), request))
-                .handle((survey, e) -> {
-                    around.peers()
-                            .tell(
-                                    request.from(),
-                                    new MirrorMessage.ReplicaCreated(
-                                            around.self(),
-                                            request.group(),
-                                            volume.name(),
-                                            error(e),
-                                            e == null ? survey : Optional.empty()));
-                    return error(e);
-                });
+        Call call = ReplicaRequests.call(mirror(), request.group(), volume);
+        var work = around.runner().blocking(() -> ReplicaRequests.carryOut(mirror(), around.self(), request, call));
+        MirrorMessage working = new MirrorMessage.ReplicaWorking(around.self(), request.group(), volume.name());
+        KeepAlive.send(
+                work.toCompletableFuture(),
+                call,
+                KEEP_ALIVE,
+                () -> around.peers().tell(request.from(), working));
+        return work.handle((survey, e) -> {
+            around.peers()
+                    .tell(
+                            request.from(),
+                            new MirrorMessage.ReplicaCreated(
+                                    around.self(),
+                                    request.group(),
+                                    volume.name(),
+                                    error(e),
+                                    e == null ? survey : Optional.empty()));
+            return error(e);
+        });
     }
 
     private Mirror mirror() {

@@ -8,18 +8,24 @@ import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
 
 /** Carries out a request to check, wipe, create, grow or discard a replica's backing on this appliance. */
 public final class ReplicaRequests {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    /** The longest time without progress. An unused disk may first have to spin up. */
+    private static final Duration LIMIT = Duration.ofSeconds(60);
 
     private ReplicaRequests() {}
 
+    /** The call for {@link #carryOut}. */
+    public static Call call(Mirror mirror, String group, Volume volume) {
+        return mirror.whileProgressing(group, volume, Call.within(LIMIT));
+    }
+
     /** Carries out a request on this appliance. Blocks. Only a DRBD survey has a result. */
-    public static Optional<ManagedDrbd.Survey> carryOut(Mirror mirror, String self, MirrorMessage request)
+    public static Optional<ManagedDrbd.Survey> carryOut(Mirror mirror, String self, MirrorMessage request, Call call)
             throws HostException {
-        Call call = Call.within(LIMIT);
         if (request instanceof MirrorMessage.CreateReplica m) {
             if (m.secret().isPresent()) {
                 mirror.drbdProvider()

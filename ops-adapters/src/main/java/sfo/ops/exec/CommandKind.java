@@ -8,7 +8,7 @@ import java.util.List;
 enum CommandKind {
     /** Killed at its deadline or at the output limit. Its output is complete, or the call fails. */
     ORDINARY,
-    /** A read-only file system check. It is killed at its deadline. */
+    /** A read-only file system check. It is killed at its deadline, which its progress extends. */
     CHECK,
     /** An offline repair. It is never killed, and the caller waits for it beyond the deadline. */
     REPAIR,

@@ -92,7 +92,7 @@ public final class Exec {
         if (kind == CommandKind.REPAIR || kind == CommandKind.CHECK) {
             TaggedProcesses.awaitWorkOn(device(argv), call);
         }
-        return runAll(call, List.of(argv), stdin, kind);
+        return runAll(kind == CommandKind.CHECK ? call.whileProgressing() : call, List.of(argv), stdin, kind);
     }
 
     private static String device(List<String> argv) {
@@ -133,7 +133,7 @@ public final class Exec {
             for (Process process : processes) {
                 if (kind == CommandKind.REPAIR) {
                     process.waitFor();
-                } else if (!process.waitFor(call.left().toMillis() + 1, TimeUnit.MILLISECONDS)) {
+                } else if (!exitsInTime(process, call)) {
                     throw new HostException("timed out while running " + words, new TimeoutException());
                 }
                 exit = process.exitValue() == 0 ? exit : process.exitValue();
@@ -154,6 +154,11 @@ public final class Exec {
             String why = " exited with status " + last.exitValue() + ", but a child process is keeping its output open";
             throw ended(processes, run, kind, new HostException(words + why, e));
         }
+    }
+
+    static boolean exitsInTime(Process process, Call call) throws InterruptedException {
+        Call watched = call.watchesProgress() ? call.whileProgressing(() -> IoCounters.ofTree(process)) : call;
+        return watched.watch().await(nanos -> process.waitFor(nanos, TimeUnit.NANOSECONDS));
     }
 
     private List<Process> start(List<List<String>> commands, String tag, String run, CommandKind kind)

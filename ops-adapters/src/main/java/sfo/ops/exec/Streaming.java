@@ -48,7 +48,7 @@ public final class Streaming implements AutoCloseable {
     public void end(Call call) throws HostException {
         endInput();
         try {
-            if (!process.waitFor(call.left().toMillis() + 1, TimeUnit.MILLISECONDS)) {
+            if (!Exec.exitsInTime(process, call)) {
                 throw new HostException("timed out while running " + commandLine);
             }
             if (process.exitValue() != 0) {

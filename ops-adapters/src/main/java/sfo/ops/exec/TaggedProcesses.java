@@ -7,11 +7,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.ProgressWatch;
 
 /** Finds commands by a variable in their environment, including those that an earlier agent started. */
 final class TaggedProcesses {
@@ -33,9 +33,10 @@ final class TaggedProcesses {
     }
 
     private static void awaitIfMustFinish(ProcessHandle process, Call call) throws HostException {
+        ProgressWatch watch = call.watch();
         while (carries(process.pid(), MUST_FINISH + "=")) {
             String name = ProcFs.name(Path.of("/proc/" + process.pid()));
-            if (call.left().isZero()) {
+            if (watch.hasExpired()) {
                 throw new HostException(name
                         + " is still working on the volume and must not be interrupted; wait until it has finished");
             }
@@ -69,7 +70,7 @@ final class TaggedProcesses {
 
     private static void awaitEnd(ProcessHandle process, String what, Call call) throws HostException {
         try {
-            process.onExit().get(call.left().toMillis() + 1, TimeUnit.MILLISECONDS);
+            call.watch().get(process.onExit());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new HostException("interrupted while stopping process " + process.pid(), e);

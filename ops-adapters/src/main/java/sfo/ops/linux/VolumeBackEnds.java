@@ -13,6 +13,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.autoservice.Snapshots;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.IoCounters;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
@@ -255,6 +256,14 @@ public final class VolumeBackEnds implements Mirror {
             R now = running.of(resource);
             of.apply(now).revert(now, before, call);
         }
+    }
+
+    @Override
+    public Call whileProgressing(String group, Volume volume, Call call) {
+        Path backing = volume.shared().isPresent()
+                ? SharedDisk.device(volume)
+                : Path.of(volume.backing().getOrDefault(own.appliance(), ""));
+        return of(volume).whileProgressing(group, volume, call).whileProgressing(() -> IoCounters.ofDevice(backing));
     }
 
     @Override

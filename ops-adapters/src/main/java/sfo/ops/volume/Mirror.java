@@ -80,4 +80,9 @@ public interface Mirror extends VolumeLifecycle, PrimaryRole, ReplicaRole, Write
 
     /** Calls {@code listener} with the group and volume, on any thread, whenever a volume's state may have changed. */
     void watch(BiConsumer<String, String> listener);
+
+    /** The call, {@linkplain Call#whileProgressing extended while} this appliance reads or writes the volume. */
+    default Call whileProgressing(String group, Volume volume, Call call) {
+        return call;
+    }
 }

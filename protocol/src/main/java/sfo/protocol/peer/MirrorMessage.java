@@ -79,6 +79,9 @@ public sealed interface MirrorMessage extends PeerMessage {
         }
     }
 
+    /** Asks the receiver to keep waiting for {@link ReplicaCreated}. Releases up to 0.2.0 log and drop it. */
+    record ReplicaWorking(String from, String group, String volume) implements MirrorMessage {}
+
     record ReplicaCreated(
             String from,
             String group,

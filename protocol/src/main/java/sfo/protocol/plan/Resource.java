@@ -85,7 +85,7 @@ public sealed interface Resource {
             Claim claim,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean guarded,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lossAccepted)
-            implements Resource {
+            implements Resource, OfVolume {
         public PrimaryVolume(String group, Volume volume, String appliance, Claim claim, boolean guarded) {
             this(group, volume, appliance, claim, guarded, false);
         }
@@ -129,7 +129,7 @@ public sealed interface Resource {
      * The primary volume replicates to {@code target} without a resync, because a handover left both replicas equal.
      * Reverting stops the mirror.
      */
-    record MirroredVolume(String group, Volume volume, Claim claim, Target target) implements Resource {
+    record MirroredVolume(String group, Volume volume, Claim claim, Target target) implements Resource, OfVolume {
         @Override
         public String title() {
             return "mirror of " + volume.name() + " to " + target.host();
@@ -149,7 +149,7 @@ public sealed interface Resource {
     record CheckedFileSystem(
             String group,
             Volume volume,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lossAccepted) implements Resource {
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lossAccepted) implements Resource, OfVolume {
         public CheckedFileSystem(String group, Volume volume) {
             this(group, volume, false);
         }
@@ -171,7 +171,7 @@ public sealed interface Resource {
     }
 
     /** The file system of a primary volume is mounted at {@code mountPoint}, and carries {@code claim} in {@code .sfo/claim}. */
-    record MountedVolume(String group, Volume volume, String mountPoint, Claim claim) implements Resource {
+    record MountedVolume(String group, Volume volume, String mountPoint, Claim claim) implements Resource, OfVolume {
         @Override
         public String title() {
             return "mount " + mountPoint;
@@ -192,7 +192,7 @@ public sealed interface Resource {
      * The ZFS pool on a primary volume is imported, its root dataset mounted at {@code mountPoint} and the others below it; its
      * property {@code sfo:claim} is {@code claim}. Its revert exports it.
      */
-    record ImportedPool(String group, Volume volume, String mountPoint, Claim claim) implements Resource {
+    record ImportedPool(String group, Volume volume, String mountPoint, Claim claim) implements Resource, OfVolume {
         @Override
         public String title() {
             return "pool " + volume.pool(group);
@@ -535,5 +535,10 @@ public sealed interface Resource {
         public String action() {
             return "Start " + title();
         }
+    }
+
+    /** A resource that belongs to one volume. */
+    interface OfVolume {
+        Volume volume();
     }
 }

@@ -218,6 +218,7 @@ public final class Stored {
                 new MirrorMessage.DestroyReplica("a", "files", VOLUME),
                 new MirrorMessage.PrepareReplica("a", "files", VOLUME, MirrorMessage.PrepareReplica.Action.CHECK),
                 new MirrorMessage.ResizeReplica("a", "files", "g1", VOLUME, CLAIM, Optional.of("5f1c")),
+                new MirrorMessage.ReplicaWorking("b", "files", "tank"),
                 new MirrorMessage.ReplicaResized(
                         "b", "files", "g1", Optional.of(new Target("tank", "10.78.0.12", 7810, "e")), Optional.empty()),
                 new MirrorMessage.AskSums("a", "files", VOLUME, "q1", 32, 16),

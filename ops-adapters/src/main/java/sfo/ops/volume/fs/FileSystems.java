@@ -78,7 +78,7 @@ public final class FileSystems {
                     case ZFS -> throw new IllegalArgumentException("a ZFS pool is not created with mkfs");
                 });
         argv.add(disk.toString());
-        runMkfs(exec, argv, call);
+        runMkfs(exec, argv, call.whileProgressing(() -> Mounts.transferred(disk)));
         try {
             Files.createDirectories(point);
             Mounts.mount(exec, disk, type, point, call);

@@ -38,7 +38,8 @@ record LogReplay(Exec exec, Volume volume, String disk, Path point) {
         String type = volume.fileSystem().name().toLowerCase(Locale.ROOT);
         String options = volume.fileSystem() == Volume.FileSystem.XFS ? "nouuid" : "errors=remount-ro";
         CreatedDirectories.make(point);
-        Exec.Output mount = exec.run(call, "mount", "-t", type, "-o", options, disk, point.toString());
+        Call replaying = call.whileProgressing(() -> Mounts.transferred(Path.of(disk)));
+        Exec.Output mount = exec.run(replaying, "mount", "-t", type, "-o", options, disk, point.toString());
         Mounts.unmount(exec, point, call);
         if (mount.ok() || !mayBeDirty(call)) {
             return Optional.empty();

@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.IoCounters;
 import sfo.ops.exec.LoopDevice;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.nbd.NbdDevices;
@@ -100,6 +101,19 @@ public final class Mounts {
                 .toList();
     }
 
+    /** The bytes that have passed through a device, or through a file's loop devices. It does not touch the file. */
+    static long transferred(Path disk) {
+        try {
+            List<Path> loops = LoopDevices.over(real(disk));
+            return loops.isEmpty() && disk.startsWith("/dev")
+                    ? IoCounters.ofDevice(disk)
+                    : loops.stream().mapToLong(IoCounters::ofDevice).sum();
+        } catch (HostException e) {
+            LOG.warn("Cannot observe the progress of {}: {}", disk, e.getMessage());
+            return 0;
+        }
+    }
+
     /** Mounts the file, device or folder; never with direct I/O on the loop device: over FUSE, it loses writes. */
     static void mount(Exec exec, Path disk, Volume.FileSystem type, Path point, Call call) throws HostException {
         mount(exec, disk, type, false, point, call);
@@ -113,7 +127,7 @@ public final class Mounts {
             exec.need(call, "mount", "--bind", "-o", "noatime", disk.toString(), point.toString());
         } else {
             String options = "noatime" + (copy && type == Volume.FileSystem.XFS ? ",nouuid" : "");
-            mountBlocks(exec, disk, type, options, point, call);
+            mountBlocks(exec, disk, type, options, point, call.whileProgressing(() -> transferred(disk)));
         }
         if (at(point).isEmpty()) {
             throw new HostException("mount succeeded, but nothing is mounted at " + point
@@ -157,7 +171,8 @@ public final class Mounts {
             if (NbdDevices.HOST.isDead(top.source()) && users(point).isEmpty()) {
                 NbdDevices.fail(Path.of(top.source()));
             }
-            Exec.Output output = exec.run(call, "umount", point.toString());
+            Call flushing = call.whileProgressing(() -> transferred(Path.of(top.source())));
+            Exec.Output output = exec.run(flushing, "umount", point.toString());
             List<Mount> left = stack(point);
             if (output.ok() && left.size() == there.size()) {
                 throw new HostException("umount succeeded, but " + point + " is still mounted; see: findmnt " + point);

@@ -15,6 +15,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.autoservice.Snapshots;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.IoCounters;
 import sfo.ops.exec.Tools;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.ExistingVolumes;
@@ -293,6 +294,14 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             throw new HostException("this appliance lacks " + lack.get().what() + ": "
                     + lack.get().mend());
         }
+    }
+
+    /** Counts the daemon's I/O, because the disk below a backing file also works for others. */
+    @Override
+    public Call whileProgressing(String group, Volume volume, Call call) {
+        return call.whileProgressing(() -> side(group, volume.name()).coreDaemon.pid().stream()
+                .map(IoCounters::ofProcess)
+                .sum());
     }
 
     @Override

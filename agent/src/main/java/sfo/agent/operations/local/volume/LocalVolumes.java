@@ -288,7 +288,7 @@ public final class LocalVolumes implements VolumeOperations {
      * Promotes the volume temporarily to create its file system or prepare its pool. Returns notes for the operator.
      */
     private List<String> prepare(String group, Volume volume, Claim claim, boolean keepData) throws Exception {
-        Call call = Call.within(LIMIT);
+        Call call = host().mirror().whileProgressing(group, volume, Call.within(LIMIT));
         if (keepData) {
             host().mirror().existing(volume).keep(group, volume, claim, call);
             if (!volume.hasPool()) {
@@ -308,7 +308,8 @@ public final class LocalVolumes implements VolumeOperations {
             host().mirror().format(group, volume, call);
             return List.of();
         } finally {
-            primary.revert(resource, before, call);
+            // A format that has timed out leaves no time in its call.
+            primary.revert(resource, before, host().mirror().whileProgressing(group, volume, Call.within(LIMIT)));
         }
     }
 

@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import sfo.agent.group.Groups;
@@ -17,6 +16,7 @@ import sfo.agent.group.GroupsPart;
 import sfo.agent.group.ReplicaRequests;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.agent.runtime.KeepAlive;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
@@ -178,15 +178,18 @@ public final class Replicas {
                             request.group(),
                             volume.name(),
                             Optional.empty(),
-                            ReplicaRequests.carryOut(part.host().mirror(), member, request)))
+                            ReplicaRequests.carryOut(
+                                    part.host().mirror(),
+                                    member,
+                                    request,
+                                    ReplicaRequests.call(part.host().mirror(), request.group(), volume))))
                     .exceptionally(e -> refusal.apply(String.valueOf(e.getMessage())))
                     .toCompletableFuture();
         }
         CompletableFuture<ReplicaCreated> reply = new CompletableFuture<>();
-        part.registry().tell(new Groups.AskReplica(member, volume, request, reply));
-        return reply.completeOnTimeout(
-                refusal.apply("the agent did not respond within " + PEER.toSeconds() + " s"),
-                PEER.toMillis(),
-                TimeUnit.MILLISECONDS);
+        Runnable restartTimeout = KeepAlive.expect(
+                reply, PEER, refusal.apply("the agent did not respond within " + PEER.toSeconds() + " s"));
+        part.registry().tell(new Groups.AskReplica(member, volume, request, reply, restartTimeout));
+        return reply;
     }
 }

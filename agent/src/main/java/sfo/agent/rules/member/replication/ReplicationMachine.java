@@ -82,6 +82,7 @@ public final class ReplicationMachine {
             .ignore(MirrorMessage.CreateReplica.class)
             .ignore(MirrorMessage.PrepareReplica.class)
             .ignore(MirrorMessage.ReplicaCreated.class)
+            .ignore(MirrorMessage.ReplicaWorking.class)
             .ignore(MirrorMessage.ResizeReplica.class)
             .ignore(MirrorMessage.ReplicaResized.class)
             .complete();

@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -123,7 +122,7 @@ public final class Qmp implements AutoCloseable {
             reply.completeExceptionally(new IOException("connection closed"));
         }
         try {
-            return reply.get(call.left().toNanos(), TimeUnit.NANOSECONDS);
+            return call.watch().get(reply);
         } catch (TimeoutException e) {
             throw new HostException("timed out waiting for the storage daemon at " + socket + " during " + what, e);
         } catch (ExecutionException e) {

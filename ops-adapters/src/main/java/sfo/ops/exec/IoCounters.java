@@ -1,0 +1,45 @@
+package sfo.ops.exec;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+
+/** The kernel's counts of bytes read and written, for {@link sfo.ops.api.Call#whileProgressing}. */
+public final class IoCounters {
+    private IoCounters() {}
+
+    /** The completed transfers of a block device. Returns 0 for any other path. */
+    public static long ofDevice(Path device) {
+        try {
+            Path real = device.toRealPath();
+            if (!real.startsWith("/dev")) {
+                return 0;
+            }
+            String[] fields = Files.readString(Path.of("/sys/class/block/" + real.getFileName() + "/stat"))
+                    .strip()
+                    .split(" +", -1);
+            return 512 * (Long.parseUnsignedLong(fields[2]) + Long.parseUnsignedLong(fields[6]));
+        } catch (IOException noDevice) {
+            return 0;
+        }
+    }
+
+    /** The transfers between a process and storage; pipes and sockets do not count. Returns 0 once it has ended. */
+    public static long ofProcess(long pid) {
+        try {
+            return Files.readAllLines(Path.of("/proc/" + pid + "/io")).stream()
+                    .filter(line -> line.startsWith("read_bytes: ") || line.startsWith("write_bytes: "))
+                    .mapToLong(line -> Long.parseUnsignedLong(line.substring(line.indexOf(' ') + 1)))
+                    .sum();
+        } catch (IOException ended) {
+            return 0;
+        }
+    }
+
+    static long ofTree(Process process) {
+        return Stream.concat(Stream.of(process.toHandle()), process.descendants())
+                .mapToLong(each -> ofProcess(each.pid()))
+                .sum();
+    }
+}
