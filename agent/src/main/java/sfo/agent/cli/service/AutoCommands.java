@@ -300,23 +300,7 @@ final class AutoCommands extends CommandGroup {
                     copy.keepDeleted(),
                     copy.secrets());
             AutoRules.with(definition, service);
-            AutoService wanted = service.withNewDefaults();
-            // Scripts for earlier releases pass no -y. They get a warning instead, which sfo check repeats.
-            if (CopyAdvice.copiesSecretsUnasked(wanted)
-                    && !yes
-                    && !json
-                    && session().console.canAsk()
-                    && session().console.terminal()) {
-                if (!session()
-                        .confirmed(
-                                "A ZFS stream includes the volume's passwords and CHAP secrets; an rsync copy need not. Send them to "
-                                        + to + "?",
-                                false)) {
-                    return Session.unchanged();
-                }
-                wanted = wanted.withCopyOptions(Optional.empty(), Optional.of(true));
-            }
-            Answer answer = create(definition, wanted);
+            Answer answer = create(definition, service.withNewDefaults());
             // An older agent cannot store the new defaults, which must not make the command fail.
             return answer.exit() == ExitCode.REFUSED
                             && answer.reasons().stream().anyMatch(ReasonCode.UPGRADE_NEEDED::isOf)

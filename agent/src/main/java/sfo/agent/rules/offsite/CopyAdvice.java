@@ -37,7 +37,7 @@ public final class CopyAdvice {
                 : Optional.empty();
     }
 
-    public static boolean copiesSecretsUnasked(AutoService service) {
+    private static boolean copiesSecretsUnasked(AutoService service) {
         return service.secrets().isEmpty() && service.copiesSecrets();
     }
 
