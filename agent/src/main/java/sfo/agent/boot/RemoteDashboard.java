@@ -61,7 +61,8 @@ final class RemoteDashboard implements AutoCloseable {
                 Optional.empty(),
                 Optional.of(certificate.files()));
         try {
-            if (!certificate.isCurrent(address.getAddress(), http.names(), Instant.now())) {
+            if (!certificate.isCurrent(
+                    address.getAddress(), http.names(), settings.tls().authority(), Instant.now())) {
                 certificate.renew(key -> renewals.obtainForWeb(key, wanted.domain()));
                 close();
             }

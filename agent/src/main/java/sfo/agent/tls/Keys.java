@@ -21,9 +21,11 @@ import java.util.Date;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
@@ -31,11 +33,13 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 import org.bouncycastle.cert.CertIOException;
 import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
@@ -174,14 +178,17 @@ public final class Keys {
      */
     static X509Certificate certifyWeb(Path authorityKey, Path authorityCertificate, List<String> names, PublicKey key)
             throws IOException, GeneralSecurityException {
-        X500Name issuer = X500Name.getInstance(
-                Pem.certificate(authorityCertificate).getSubjectX500Principal().getEncoded());
+
         GeneralName[] alternatives = IntStream.range(0, names.size())
                 .mapToObj(i -> new GeneralName(i == 0 ? GeneralName.iPAddress : GeneralName.dNSName, names.get(i)))
                 .toArray(GeneralName[]::new);
         try {
             return sign(
-                    builder(issuer, new X500Name("CN=Dashboard of " + names.get(1)), key, WEB_DAYS)
+                    issuedBy(
+                                    Pem.certificate(authorityCertificate),
+                                    new X500Name("CN=Dashboard of " + names.get(1)),
+                                    key,
+                                    WEB_DAYS)
                             .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                             .addExtension(
                                     Extension.keyUsage,
@@ -219,6 +226,12 @@ public final class Keys {
                 builder.addExtension(previous.getExtension(oid));
             }
         }
+        if (!builder.hasExtension(Extension.subjectKeyIdentifier)) {
+            builder.addExtension(
+                    Extension.subjectKeyIdentifier,
+                    false,
+                    identifier(authority.certificate().getPublicKey()));
+        }
         return sign(builder, authority.key());
     }
 
@@ -235,6 +248,7 @@ public final class Keys {
         X500Name name =
                 new X500Name("CN=simple-failover authority " + new BigInteger(48, new SecureRandom()).toString(36));
         X509v3CertificateBuilder builder = builder(name, name, pair.getPublic())
+                .addExtension(Extension.subjectKeyIdentifier, false, identifier(pair.getPublic()))
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
                 .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
         X509Certificate certificate = sign(builder, pair.getPrivate());
@@ -245,9 +259,8 @@ public final class Keys {
 
     private static X509Certificate member(Authority authority, String appliance, PublicKey key)
             throws CertIOException, GeneralSecurityException, OperatorCreationException {
-        X500Name issuer = X500Name.getInstance(
-                authority.certificate().getSubjectX500Principal().getEncoded());
-        X509v3CertificateBuilder builder = builder(issuer, new X500Name("CN=" + appliance), key)
+        X509v3CertificateBuilder builder = issuedBy(
+                        authority.certificate(), new X500Name("CN=" + appliance), key, YEARS * 365)
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                 .addExtension(
                         Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature | KeyUsage.keyEncipherment))
@@ -259,6 +272,25 @@ public final class Keys {
                         false,
                         new GeneralNames(new GeneralName(GeneralName.dNSName, Settings.Tls.MEMBER)));
         return sign(builder, authority.key());
+    }
+
+    /** Strict verifiers, such as Python 3.13, require the key identifiers. A CA from before 0.3.0 gets its own when it is extended. */
+    private static X509v3CertificateBuilder issuedBy(
+            X509Certificate authority, X500Name subject, PublicKey key, long days)
+            throws CertIOException, GeneralSecurityException {
+        X509CertificateHolder issuer = new JcaX509CertificateHolder(authority);
+        SubjectKeyIdentifier issuerKey = Objects.requireNonNullElse(
+                SubjectKeyIdentifier.fromExtensions(issuer.getExtensions()), identifier(authority.getPublicKey()));
+        return builder(issuer.getSubject(), subject, key, days)
+                .addExtension(Extension.subjectKeyIdentifier, false, identifier(key))
+                .addExtension(
+                        Extension.authorityKeyIdentifier,
+                        false,
+                        new AuthorityKeyIdentifier(issuerKey.getKeyIdentifier()));
+    }
+
+    private static SubjectKeyIdentifier identifier(PublicKey key) throws GeneralSecurityException {
+        return new JcaX509ExtensionUtils().createSubjectKeyIdentifier(key);
     }
 
     private static X509v3CertificateBuilder builder(X500Name issuer, X500Name subject, PublicKey key) {

@@ -27,6 +27,7 @@ import sfo.protocol.model.Names;
 public final class WebCertificate {
     private static final Duration RENEWAL = Duration.ofDays(60);
     private static final int BITS = 2048;
+    private static final String AUTHORITY_KEY_IDENTIFIER = "2.5.29.35";
 
     /** Has the CA sign a key. */
     public interface Issuer {
@@ -52,8 +53,8 @@ public final class WebCertificate {
         return files;
     }
 
-    /** Whether the certificate is for this address and exactly these host names, and does not expire soon. */
-    public boolean isCurrent(InetAddress address, List<String> names, Instant now) throws IOException {
+    /** Whether the certificate is for this address and exactly these host names, and does not expire soon. One without key identifiers is outdated once the CA's certificate has been renewed. */
+    public boolean isCurrent(InetAddress address, List<String> names, Path authority, Instant now) throws IOException {
         if (!Files.exists(files.certificate()) || !Files.exists(files.key())) {
             return false;
         }
@@ -62,6 +63,13 @@ public final class WebCertificate {
             List<Object> expected = new ArrayList<>(List.of(address.getHostAddress()));
             expected.addAll(names);
             return now.plus(RENEWAL).isBefore(certificate.getNotAfter().toInstant())
+                    && (certificate.getExtensionValue(AUTHORITY_KEY_IDENTIFIER) != null
+                            || !certificate
+                                    .getNotBefore()
+                                    .toInstant()
+                                    .isBefore(Pem.certificate(authority)
+                                            .getNotBefore()
+                                            .toInstant()))
                     && Objects.requireNonNullElse(certificate.getSubjectAlternativeNames(), List.<List<?>>of()).stream()
                             .<Object>map(name -> name.get(1))
                             .toList()
