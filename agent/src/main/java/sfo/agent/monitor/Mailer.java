@@ -5,6 +5,9 @@ import jakarta.mail.Session;
 import jakarta.mail.Transport;
 import jakarta.mail.internet.MimeMessage;
 import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
@@ -69,7 +72,22 @@ record Mailer(Monitoring.Mail settings, String user, String password) implements
         }
     }
 
-    private Properties properties(String appliance) {
+    /** Servers may reject a name without a domain, but accept an address literal (RFC 5321, section 4.1.3). */
+    private String greeting(String appliance) throws IOException {
+        if (appliance.contains(".")) {
+            return appliance;
+        }
+        // Connecting a datagram socket selects the source address and sends nothing.
+        try (DatagramSocket route = new DatagramSocket()) {
+            route.connect(new InetSocketAddress(InetAddress.getByName(settings.server()), settings.port()));
+            // The copy has no IPv6 scope.
+            String address = InetAddress.getByAddress(route.getLocalAddress().getAddress())
+                    .getHostAddress();
+            return "[" + (address.contains(":") ? "IPv6:" : "") + address + "]";
+        }
+    }
+
+    private Properties properties(String appliance) throws IOException {
         Properties smtp = new Properties();
         String limit = String.valueOf(LIMIT.toMillis());
         String starttls = String.valueOf(settings.security() == Monitoring.Security.STARTTLS);
@@ -83,7 +101,7 @@ record Mailer(Monitoring.Mail settings, String user, String password) implements
         smtp.setProperty("mail.smtp.ssl.checkserveridentity", "true");
         smtp.setProperty("mail.smtp.sendpartial", "true");
         // Without these two, the library looks up this host's name, which can hang during an outage.
-        smtp.setProperty("mail.smtp.localhost", appliance);
+        smtp.setProperty("mail.smtp.localhost", greeting(appliance));
         smtp.setProperty("mail.from", settings.from());
         return smtp;
     }

@@ -154,6 +154,25 @@ class ChannelsTest {
     }
 
     @Test
+    void mailGreetsWithAnAddressIfTheApplianceNameHasNoDomain() throws Exception {
+        int port = Ports.reserve();
+        List<String> greetings = new CopyOnWriteArrayList<>();
+        var server = org.subethamail.smtp.server.SMTPServer.port(port)
+                .bindAddress(InetAddress.getLoopbackAddress())
+                .hostName("localhost")
+                .messageHandler((context, from, to, data) ->
+                        greetings.add(context.getHelo().orElseThrow()))
+                .build();
+        server.start();
+        try {
+            mailer(port, Monitoring.Security.NONE).send(message("greeting"));
+        } finally {
+            server.stop();
+        }
+        assertThat(greetings).containsExactly("[127.0.0.1]");
+    }
+
+    @Test
     void mailLogsInWithThePasswordFromAFile(@TempDir Path directory) throws Exception {
         int port = Ports.reserve();
         Wiser server = Wiser.create(org.subethamail.smtp.server.SMTPServer.port(port)
