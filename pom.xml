@@ -150,7 +150,7 @@
       <dependency>
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
-        <version>1.82</version>
+        <version>1.87</version>
       </dependency>
       <!-- Command line: parsing, help, rendering, in the agent (Apache-2.0) -->
       <dependency>
