@@ -6,22 +6,22 @@ import static sfo.it.scenario.HostFiles.secretFile;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Fault;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.host.Health;
 import sfo.it.cluster.host.HostStorage;
 import sfo.it.harness.Controller;
 import sfo.testing.LongTest;
 
-/** {@code fence_ipmilan} powers off an active appliance that still responds, and the standby takes over its shared disk. */
+/** Fencing with {@code fence_ipmilan}. */
 @Tag("I1")
 @LongTest
 class FenceIT extends Scenario {
     @Test
     void respondingApplianceIsFencedOnlyOnRequest() throws Exception {
         create(localServers().tools("fence_ipmilan", "ipmitool", "ipmi_sim"));
-        secretFile(b.home().resolve("fence-a"), "passwd=" + Controller.PASSWORD);
-        String options = "ip = %s, ipport = %d, username = sfo".formatted(Controller.ADDRESS, Controller.PORT);
-        b.addFence(a, "agent = fence_ipmilan, secrets = fence-a, options { " + options + " }");
+        configureController();
         cluster.start();
         cluster.createGroup();
         cluster.createVolumeAndShares("--size 96M");
@@ -53,5 +53,23 @@ class FenceIT extends Scenario {
         cluster.start();
         b.sfo.whenReady("undo demo");
         assertThat(a.sfo.status().serves()).isTrue();
+    }
+
+    @Test
+    void leaseReplacesAControllerWithoutPower() throws Exception {
+        create(localServers().tools("fence_ipmilan", "ipmitool").automatic());
+        configureController();
+        cluster.start();
+        cluster.createGroup();
+        cluster.createVolumeAndShares("--size 96M");
+        Health.awaitReplicaVote(cluster, a);
+        b.sfo.awaitCheck();
+        FailingStorageIT.assertWritesSurvive(cluster, Fault.POWER_CUT, b);
+    }
+
+    private void configureController() throws Exception {
+        secretFile(b.home().resolve("fence-a"), "passwd=" + Controller.PASSWORD);
+        String options = "ip = %s, ipport = %d, username = sfo".formatted(Controller.ADDRESS, Controller.PORT);
+        b.addFence(a, "agent = fence_ipmilan, secrets = fence-a, options { " + options + " }");
     }
 }

@@ -38,14 +38,15 @@ public enum ReasonCode {
             Weight.BLOCKS),
     FENCE_FAILED(
             Area.LIVENESS,
-            "The fence device did not confirm the power-off",
+            "The fence device did not confirm the power-off, and no lease can replace it",
             "Power the peer off manually, then use `--override`",
             Weight.BLOCKS),
     FENCE_SILENT(
             Area.LIVENESS,
-            "The fence device does not answer a status query",
+            "The fence device does not answer a status query. Only a warning if the lease can replace it",
             "Check the device, its settings and `sfo plugin list`",
-            Weight.BLOCKS),
+            Weight.BLOCKS,
+            Weight.WARNS),
     FENCE_WRONG(
             Area.LIVENESS,
             "The device reports \"off\" for a responding peer",

@@ -14,8 +14,10 @@ import sfo.protocol.model.ReasonCode;
 public final class FailoverAdvice {
     private static final String OVERRIDE = " --override \"REASON\"";
     private static final String ACCEPT_LOSS = " --accept-loss";
-    private static final Predicate<Reason> OVERRIDABLE = FenceRules.DOUBTS.or(ReasonCode.anyOf(
-            ReasonCode.NO_MAJORITY, ReasonCode.FENCE_FAILED, ReasonCode.FENCE_SILENT, ReasonCode.NO_BACKUP));
+
+    private static final Predicate<Reason> OVERRIDABLE = FenceRules.DOUBTS
+            .or(FailoverAdvice::isNeededDeviceSilent)
+            .or(ReasonCode.anyOf(ReasonCode.NO_MAJORITY, ReasonCode.FENCE_FAILED, ReasonCode.NO_BACKUP));
 
     private FailoverAdvice() {}
 
@@ -68,8 +70,12 @@ public final class FailoverAdvice {
                     + command;
         }
         return reason.mend()
-                + (ReasonCode.FENCE_SILENT.isOf(reason)
+                + (isNeededDeviceSilent(reason)
                         ? "; or, if you have verified that the appliance is powered off, run: " + command
                         : "");
+    }
+
+    private static boolean isNeededDeviceSilent(Reason reason) {
+        return ReasonCode.FENCE_SILENT.isOf(reason) && reason.weight() == Weight.BLOCKS;
     }
 }

@@ -59,6 +59,11 @@ public final class FenceRules {
                 .toList();
     }
 
+    /** The reasons that a confirmed power-off removes. */
+    public static List<Reason> doubts(List<Reason> reasons) {
+        return reasons.stream().filter(DOUBTS).toList();
+    }
+
     /** Points out the contradiction if the peer still responds after its fence device reported it as off. */
     public static List<Reason> afterwards(List<Reason> reasons, String agent) {
         return reasons.stream()

@@ -55,13 +55,16 @@ public final class FailoverMachine {
     /** The voters get this long to answer, even if slow pre-flight checks have used up the failover's time limit. */
     private static final Duration LEAST_VOTING_TIME = Duration.ofSeconds(3);
 
+    /** A fence device gets this long, even if the lease has already expired. */
+    private static final Duration LEAST_FENCING_TIME = Duration.ofSeconds(3);
+
     /** An automatic failover polls for the lease and the votes, because the one-second tick would delay it. */
     private static final long POLL_MILLIS = 100;
 
     private static final BiConsumer<FailoverMachine, FailoverState> POLL = new Dispatch<FailoverState, FailoverMachine>(
                     FailoverState.class)
             .ignore(FailoverState.Assessing.class)
-            .ignore(FailoverState.Fencing.class)
+            .on(FailoverState.Fencing.class, FailoverMachine::pollFence)
             .ignore(FailoverState.Reassessing.class)
             .on(FailoverState.AwaitingLease.class, (machine, state) -> machine.awaitLease(state.takeover()))
             .on(FailoverState.Voting.class, FailoverMachine::countVotes)
@@ -169,11 +172,11 @@ public final class FailoverMachine {
         boolean byLease = !options.fence()
                 && operation.isIn(FailoverState.Assessing.class)
                 && preflight.isStoppedByLease(assessment, Duration.ofMillis(operation.elapsedMillis()));
+        List<Reason> found =
+                byLease ? preflight.findingsAfterLease(assessment, isOverridden()) : objections(assessment);
         List<Reason> reasons = preflight.advised(
                 assessment,
-                withMissingVotes(
-                        assessment,
-                        byLease ? preflight.findingsAfterLease(assessment, isOverridden()) : objections(assessment)));
+                withMissingVotes(assessment, options.fence() ? found : preflight.besideLease(assessment, found)));
         preflight.recordProof(assessment, operation.get().waitingSinceWall());
         if (preflight.isClaimedByAnother(from)) {
             yieldTo(context.claim()); // Nothing was proved about the new owner.
@@ -204,7 +207,7 @@ public final class FailoverMachine {
             if (options.dryRun()) {
                 operation.finish(Answers.plan(plan, context.me().fenceAgent(from)));
             } else if (mustFence(from) && !byLease) {
-                fence(assessment);
+                fence(new FailoverState.Takeover(assessment, plan, claim, false));
             } else {
                 awaitLease(new FailoverState.Takeover(assessment, plan, claim, byLease));
             }
@@ -274,42 +277,63 @@ public final class FailoverMachine {
      * Fences the failed appliance, but only if enough voters are available for the claim, or the operator has
      * overridden the vote.
      */
-    private void fence(Assessment assessment) {
+    private void fence(FailoverState.Takeover unfenced) {
+        Assessment assessment = unfenced.assessment();
         String from = assessment.from();
         Set<String> available = election.availableVoters(assessment.group(), from);
         if (!isOverridden() && !GroupRules.suffice(assessment.group(), available)) {
             refuse(assessment, FailoverRefusals.noMajority(assessment, available.size(), "are available", List.of()));
             return;
         }
-        operation.enterAndWait(new FailoverState.Fencing(assessment));
+        operation.enter(new FailoverState.Fencing(unfenced, context.now().nanos()));
         operation.showRunning("fence", "Power off " + from + " with " + fenceAgent(from), "");
         context.warn("failover of group " + context.group() + ": powering off " + from + " with " + fenceAgent(from));
         lease.extensions().onFencing(from);
         context.emit(new MemberEffect.Fence(operation.get().requestId(), from));
     }
 
+    /** A device that has lost power with its server takes tens of seconds to fail. An expired lease ends that wait. */
+    private void pollFence(FailoverState.Fencing state) {
+        if (context.isPast(state.since() + LEAST_FENCING_TIME.toNanos())
+                && lease.remaining().isZero()
+                && !hasResponded(state.unfenced())
+                && leaseSuffices(state.unfenced().assessment())) {
+            showFenced(state, false, "no answer before the lease expired; the device may still cut the power");
+            awaitLease(state.unfenced());
+        }
+    }
+
+    /** An override asks no voter, so it cannot tell whether one still renews the lease. */
+    private boolean leaseSuffices(Assessment assessment) {
+        return !options().fence() && !isOverridden() && preflight.leaseReplacesFence(assessment);
+    }
+
     public void onFenced(Input.Fenced result) {
         if (!operation.awaits(result.requestId(), FailoverState.Fencing.class)) {
             return;
         }
+        FailoverState.Fencing state =
+                operation.stage(FailoverState.Fencing.class).orElseThrow();
+        Assessment assessment = state.unfenced().assessment();
         String agent = fenceAgent(result.appliance());
-        String found = result.appliance() + (result.off() ? " is powered off" : " is not confirmed to be powered off");
-        context.warn(
-                "failover of group " + context.group() + ": " + found + "; " + agent + " reported: " + result.detail());
-        operation.showEnded(
-                "fence",
-                found,
-                result.off(),
-                context.millisSince(operation.get().waitingSince()),
-                result.detail());
+        showFenced(state, result.off(), result.detail());
         if (result.off() || isOverridden()) {
             operation.enterAndWait(new FailoverState.Reassessing(result.off()));
             assess(result.appliance(), List.of(FenceRules.evidence(agent, result.off(), result.detail())));
+        } else if (leaseSuffices(assessment)) {
+            awaitLease(state.unfenced());
         } else {
             refuse(
-                    operation.stage(FailoverState.Fencing.class).orElseThrow().assessment(),
-                    FailoverRefusals.fenceFailed(context.group(), agent, result));
+                    assessment,
+                    FailoverRefusals.fenceFailed(context.group(), agent, result, preflight.againstLease(assessment)));
         }
+    }
+
+    private void showFenced(FailoverState.Fencing state, boolean off, String detail) {
+        String from = state.unfenced().assessment().from();
+        String found = from + (off ? " is powered off" : " is not confirmed to be powered off");
+        context.warn("failover of group " + context.group() + ": " + found + "; " + fenceAgent(from) + ": " + detail);
+        operation.showEnded("fence", found, off, context.millisSince(state.since()), detail);
     }
 
     // AwaitingLease

@@ -2,6 +2,7 @@ package sfo.agent.rules.member.failover;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.Input;
@@ -59,15 +60,17 @@ final class FailoverRefusals {
                 List.of());
     }
 
-    static Answer fenceFailed(String group, String agent, Input.Fenced result) {
+    /** @param againstLease why the group's lease cannot replace the device */
+    static Answer fenceFailed(String group, String agent, Input.Fenced result, List<Reason> againstLease) {
         String appliance = result.appliance();
+        Reason failed = ReasonCode.FENCE_FAILED.blocks(
+                agent + " did not confirm that " + appliance + " is powered off: " + result.detail(),
+                "if you have verified that " + appliance + " is powered off, run: sfo failover " + group
+                        + " --override \"REASON\"");
         return Answer.refused(
                 "cannot fail over " + group + ": failed to fence " + appliance
                         + ". No changes were made on this appliance.",
-                List.of(ReasonCode.FENCE_FAILED.blocks(
-                        agent + " did not confirm that " + appliance + " is powered off: " + result.detail(),
-                        "if you have verified that " + appliance + " is powered off, run: sfo failover " + group
-                                + " --override \"REASON\"")));
+                Stream.concat(Stream.of(failed), againstLease.stream()).toList());
     }
 
     /** @param verb what the counted voters are or did */

@@ -12,8 +12,13 @@ public sealed interface FailoverState extends Stage {
     /** The failed appliance is probed, and the pre-flight checks run. */
     record Assessing() implements FailoverState {}
 
-    /** Every other check has passed, and the fence device is powering the failed appliance off. */
-    record Fencing(Assessment assessment) implements FailoverState {}
+    /**
+     * Every other check has passed, and the fence device is powering the failed appliance off.
+     *
+     * @param unfenced the takeover that proceeds if the lease has to replace the device
+     * @param since by the monotonic clock
+     */
+    record Fencing(Takeover unfenced, long since) implements FailoverState {}
 
     /**
      * The checks run again. If the appliance still responds, the device has powered off a different machine.

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.group.VoterRules;
 import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.DecisionContext;
@@ -201,6 +202,32 @@ public final class Preflight {
                 .toList();
     }
 
+    /** The findings that fencing removes and the group's lease does not. Empty without a lease. */
+    List<Reason> againstLease(Assessment assessment) {
+        return LeaseRules.binds(assessment.group()) ? FenceRules.doubts(findings(assessment, true, false)) : List.of();
+    }
+
+    /** Whether the lease would allow the failover if there were no fence device. Shared disks are judged only in a probe. */
+    boolean leaseReplacesFence(Assessment assessment) {
+        GroupDefinition group = assessment.group();
+        return LeaseRules.binds(group)
+                && LeaseRules.binds(context.definition())
+                && againstLease(assessment).isEmpty()
+                && (assessment.dossier().isPresent()
+                        || group.volumes().stream()
+                                .allMatch(volume -> volume.kind().hasReplica()));
+    }
+
+    /** Makes a silent fence device a warning if the failover does not depend on it. */
+    List<Reason> besideLease(Assessment assessment, List<Reason> findings) {
+        return findings.stream()
+                .map(reason -> ReasonCode.FENCE_SILENT.isOf(reason) && leaseReplacesFence(assessment)
+                        ? ReasonCode.FENCE_SILENT.warns(
+                                reason.text() + "; a failover relies on the lease instead", reason.mend())
+                        : reason)
+                .toList();
+    }
+
     /** The evidence for up-to-date local replicas that the voters are asked to confirm. */
     Basis basis(GroupDefinition group) {
         return VoteRules.decides(group, context.journal().replicas()) ? Basis.RECORD : Basis.TIMING;
@@ -344,7 +371,7 @@ public final class Preflight {
                             : findings(assessment, true, false);
             List<Reason> all = Stream.of(
                             notAdmitted().stream(),
-                            reasons.stream(),
+                            besideLease(assessment, reasons).stream(),
                             missingVotes(assessment).filter(any -> !context.ownsClaim()).stream())
                     .flatMap(part -> part)
                     .toList();

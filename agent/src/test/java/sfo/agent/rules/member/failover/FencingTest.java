@@ -35,6 +35,7 @@ import sfo.protocol.model.Reason.Weight;
 class FencingTest {
     private static final Claim A1 = claim(1, "a");
     private static final GroupDefinition GROUP = Sample.group();
+    private static final GroupDefinition LEASED = GROUP.withLease(Optional.of(new Lease(5)));
     private static final String AGENT = "fence_ipmilan";
     private static final Reason ALIVE = new Reason("PEER-ALIVE", Weight.BLOCKS, "hello: answers", "power a off");
     private static final Reason UNPROVED = new Reason("DEATH-UNPROVED", Weight.BLOCKS, "no channel proves it", "");
@@ -209,6 +210,72 @@ class FencingTest {
         assertThat(unbound.state.claim().appliance())
                 .as("also if a was never known to be bound by the lease")
                 .isEqualTo("b");
+    }
+
+    /** The lease of a ends at 16,250 ms. */
+    private static OneMember underLease() {
+        return b(LEASED)
+                .stored(n -> new GroupEvent.Leased(n, A1, NOON))
+                .hears(Sample.serving("a", A1))
+                .at(12_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void expiredLeaseReplacesDeviceThatFailsOrHangs(boolean fails) {
+        OneMember b = underLease().wants(request()).proved(request(), found(LEASED));
+        assertAsksToSwitchOff(b);
+        if (fails) {
+            b.on(new Input.Fenced("w", "a", false, "no route to host"));
+        }
+        assertThat(b.at(16_249).tick().state.claim()).isEqualTo(A1);
+        assertThat(b.at(16_250).tick().state.claim().appliance()).isEqualTo("b");
+        assertThat(b.state.overridden()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"DEATH-UNPROVED", "DISK-UNGUARDED", "LEASE-UNKNOWN", "LEASE-EXTENDED"})
+    void leaseDoesNotReplaceDeviceWhereItWouldNotSufficeAlone(String code) {
+        OneMember b = underLease().wants(request());
+        b.proved(request(), found(LEASED, new Reason(code, Weight.BLOCKS, "", "")));
+        b.at(40_000).tick().on(new Input.Fenced("w", "a", false, "no route to host"));
+        assertThat(b.answer().reasons()).extracting(Reason::code).containsExactly("FENCE-FAILED", code);
+        assertThat(b.state.claim()).isEqualTo(A1);
+    }
+
+    @Test
+    void leaseDoesNotReplaceRequestedFencing() {
+        OneMember b = underLease().wants(request("fence")).proved(request("fence"), found(LEASED, ALIVE));
+        b.at(40_000).tick().on(new Input.Fenced("w", "a", false, "no route to host"));
+        assertThat(b.answer().reasons()).extracting(Reason::code).containsExactly("FENCE-FAILED");
+    }
+
+    @Test
+    void leaseDoesNotReplaceDeviceIfPeerRespondedSinceItsProbe() {
+        OneMember b = underLease().wants(request());
+        b.at(12_100).seen.put("a", b.wall());
+        b.at(12_500).proved(request(), found(LEASED));
+        b.at(40_000).tick().on(new Input.Fenced("w", "a", false, "no route to host"));
+        assertThat(b.answer().exit()).isEqualTo(ExitCode.REFUSED);
+        assertThat(b.state.claim()).isEqualTo(A1);
+    }
+
+    @Test
+    void silentDeviceFailsDryRunOnlyIfItIsNeeded() {
+        Reason silent = FenceRules.readiness("a", AGENT, Optional.empty(), "no route to host", false)
+                .orElseThrow();
+        OperatorRequest.Failover dryRun = request("dry-run");
+        assertThat(underLease()
+                        .wants(dryRun)
+                        .proved(dryRun, found(LEASED, silent))
+                        .answer()
+                        .exit())
+                .isEqualTo(ExitCode.DONE);
+        assertThat(b(GROUP).wants(dryRun)
+                        .proved(dryRun, found(GROUP, silent))
+                        .answer()
+                        .exit())
+                .isEqualTo(ExitCode.REFUSED);
     }
 
     @Test
