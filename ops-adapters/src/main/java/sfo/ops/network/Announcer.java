@@ -14,6 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.network.packet.Frames;
 
 /**
  * Announces failover addresses and resets clients' old connections. Both are repeated in the background, because the

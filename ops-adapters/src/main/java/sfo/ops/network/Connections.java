@@ -20,6 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.network.packet.Frames;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Invalid;
 

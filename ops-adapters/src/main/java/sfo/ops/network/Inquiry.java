@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.network.packet.Frames;
 
 /** Sends several rounds of probes to a set of addresses, and collects the replies. Not thread-safe. */
 final class Inquiry implements AutoCloseable {

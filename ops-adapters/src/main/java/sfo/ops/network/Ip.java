@@ -10,6 +10,8 @@ import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.network.packet.Addresses;
+import sfo.ops.network.packet.Frames;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Mac;

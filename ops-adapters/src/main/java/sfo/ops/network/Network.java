@@ -13,6 +13,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.exec.Exec;
+import sfo.ops.network.packet.Frames;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.GroupDefinition;

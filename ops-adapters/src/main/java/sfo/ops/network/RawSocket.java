@@ -14,13 +14,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.network.packet.Frames;
 
 /** A packet or raw IP socket in a network namespace. One thread at a time sends or receives. */
 public final class RawSocket implements AutoCloseable {
     static final int ETH_P_ALL = 0x0003;
     static final int ETH_P_IP = 0x0800;
-    static final int ETH_P_ARP = 0x0806;
-    static final int ETH_P_IPV6 = 0x86dd;
+    static final int ETH_P_ARP = Frames.ETH_P_ARP;
+    static final int ETH_P_IPV6 = Frames.ETH_P_IPV6;
 
     /**
      * Closes sockets in the background. Closing a packet socket blocks in the kernel for tens of milliseconds, which

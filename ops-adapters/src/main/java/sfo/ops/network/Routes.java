@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.network.packet.Addresses;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.Route;

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.network.packet.Addresses;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ClosedInterface;

@@ -14,6 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
+import sfo.ops.network.packet.Frames;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.Mac;

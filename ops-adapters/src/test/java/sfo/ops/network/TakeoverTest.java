@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
+import sfo.ops.network.packet.Frames;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.Mac;
 import sfo.protocol.plan.Resource.ClosedInterface;

@@ -29,6 +29,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.exec.Exec;
+import sfo.ops.network.packet.Frames;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.Mac;

@@ -1,4 +1,4 @@
-package sfo.ops.network;
+package sfo.ops.network.packet;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -9,22 +9,24 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Frames and packets as bytes: ARP (RFC 826, 5227), neighbour discovery (RFC 4861), ICMP echo, a bare TCP segment. */
-final class Frames {
-    static final int ETHERNET = 14;
-    static final int SOLICITATION = 135;
-    static final int ADVERTISEMENT = 136;
+public final class Frames {
+    public static final int ETH_P_ARP = 0x0806;
+    public static final int ETH_P_IPV6 = 0x86dd;
+    public static final int ETHERNET = 14;
+    public static final int SOLICITATION = 135;
+    public static final int ADVERTISEMENT = 136;
 
     private static final byte[] BROADCAST = {-1, -1, -1, -1, -1, -1};
     private static final byte[] ALL_NODES = HexFormat.of().parseHex("ff020000000000000000000000000001");
     private static final HexFormat COLONS = HexFormat.ofDelimiter(":");
 
     /** An IP address and the MAC address that claims it. */
-    record Owner(InetAddress address, String mac) {}
+    public record Owner(InetAddress address, String mac) {}
 
     private Frames() {}
 
     /** An ARP request or neighbour solicitation for {@code target}. An unspecified {@code sender} makes it a probe. */
-    static byte[] question(byte[] mac, InetAddress sender, InetAddress target) {
+    public static byte[] question(byte[] mac, InetAddress sender, InetAddress target) {
         if (target.getAddress().length == 4) {
             return arp(1, BROADCAST, mac, sender.getAddress(), new byte[6], target.getAddress());
         }
@@ -41,7 +43,7 @@ final class Frames {
     }
 
     /** A neighbour advertisement, or gratuitous ARP as both request and reply, because hosts accept different forms. */
-    static byte[][] announcement(byte[] mac, InetAddress address) {
+    public static byte[][] announcement(byte[] mac, InetAddress address) {
         byte[] ip = address.getAddress();
         if (ip.length == 4) {
             return new byte[][] {arp(1, BROADCAST, mac, ip, new byte[6], ip), arp(2, BROADCAST, mac, ip, BROADCAST, ip)
@@ -55,15 +57,15 @@ final class Frames {
     }
 
     /** The owner that an ARP packet or a neighbour advertisement names, if the frame is one. */
-    static Optional<Owner> owner(byte[] frame) {
+    public static Optional<Owner> owner(byte[] frame) {
         if (frame.length < ETHERNET + 28) {
             return Optional.empty();
         }
         int type = get16(frame, 12);
-        if (type == RawSocket.ETH_P_ARP) {
+        if (type == ETH_P_ARP) {
             return owner(Arrays.copyOfRange(frame, 28, 32), Arrays.copyOfRange(frame, 22, 28));
         }
-        if (type != RawSocket.ETH_P_IPV6 || frame.length < ETHERNET + 64 || frame[20] != 58) {
+        if (type != ETH_P_IPV6 || frame.length < ETHERNET + 64 || frame[20] != 58) {
             return Optional.empty();
         }
         if ((frame[ETHERNET + 40] & 0xff) != ADVERTISEMENT) {
@@ -77,7 +79,7 @@ final class Frames {
     }
 
     /** An ICMP echo request; the kernel adds the checksum of ICMPv6. */
-    static byte[] echo(boolean v6, int id, int sequence) {
+    public static byte[] echo(boolean v6, int id, int sequence) {
         byte[] packet = ByteBuffer.allocate(16)
                 .put((byte) (v6 ? 128 : 8))
                 .put(new byte[3])
@@ -91,7 +93,7 @@ final class Frames {
     }
 
     /** The sequence number, if {@code packet} (as a raw ICMP socket gets it: IPv4 with its header) replies to our echo. */
-    static OptionalInt echoReply(boolean v6, byte[] packet, int id) {
+    public static OptionalInt echoReply(boolean v6, byte[] packet, int id) {
         int start = v6 || packet.length == 0 ? 0 : (packet[0] & 0x0f) * 4;
         if (packet.length < start + 8 || (packet[start] & 0xff) != (v6 ? 129 : 0) || get16(packet, start + 4) != id) {
             return OptionalInt.empty();
@@ -100,7 +102,7 @@ final class Frames {
     }
 
     /** An IP packet with an empty TCP ACK. Its invalid sequence numbers make the receiver reply with the valid ones. */
-    static byte[] segment(InetAddress from, int fromPort, InetAddress to, int toPort) {
+    public static byte[] segment(InetAddress from, int fromPort, InetAddress to, int toPort) {
         byte[] source = from.getAddress();
         byte[] target = to.getAddress();
         byte[] tcp = ByteBuffer.allocate(20)
@@ -136,7 +138,7 @@ final class Frames {
         return ByteBuffer.allocate(ETHERNET + 28)
                 .put(to)
                 .put(mac)
-                .putShort((short) RawSocket.ETH_P_ARP)
+                .putShort((short) ETH_P_ARP)
                 .putShort((short) 1)
                 .putShort((short) 0x0800)
                 .put((byte) 6)
@@ -158,7 +160,7 @@ final class Frames {
                 .put((byte) 0x33)
                 .put(group, 12, 4)
                 .put(mac)
-                .putShort((short) RawSocket.ETH_P_IPV6)
+                .putShort((short) ETH_P_IPV6)
                 .put(packet)
                 .array();
     }
@@ -183,7 +185,7 @@ final class Frames {
      * The Internet checksum (RFC 1071), starting from {@code initial}. It is zero if the data includes a valid
      * checksum.
      */
-    static int checksum(byte[] data, int initial) {
+    public static int checksum(byte[] data, int initial) {
         int sum = initial + sum(data);
         while (sum >> 16 != 0) {
             sum = (sum & 0xffff) + (sum >>> 16);
@@ -208,7 +210,7 @@ final class Frames {
         data[at + 1] = (byte) value;
     }
 
-    static InetAddress address(byte[] octets) {
+    public static InetAddress address(byte[] octets) {
         try {
             return InetAddress.getByAddress(octets);
         } catch (UnknownHostException e) {

@@ -1,4 +1,4 @@
-package sfo.ops.network;
+package sfo.ops.network.packet;
 
 import java.net.InetAddress;
 import java.util.Collection;
@@ -7,10 +7,10 @@ import java.util.stream.Collectors;
 import sfo.protocol.model.Cidr;
 
 /** Arithmetic on addresses. */
-final class Addresses {
+public final class Addresses {
     private Addresses() {}
 
-    static boolean contains(Cidr network, InetAddress address) {
+    public static boolean contains(Cidr network, InetAddress address) {
         byte[] a = network.address().getAddress();
         byte[] b = address.getAddress();
         if (a.length != b.length) {
@@ -26,12 +26,12 @@ final class Addresses {
     }
 
     /** Whether the prefix is shorter than the address, so that its network has other hosts. */
-    static boolean hasNetwork(Cidr address) {
+    public static boolean hasNetwork(Cidr address) {
         return address.prefix() < address.address().getAddress().length * 8;
     }
 
     /** The address with its host bits cleared. */
-    static Cidr network(Cidr address) {
+    public static Cidr network(Cidr address) {
         byte[] bytes = address.address().getAddress();
         for (int bit = address.prefix(); bit < bytes.length * 8; bit++) {
             bytes[bit / 8] &= (byte) ~(0x80 >> bit % 8);
@@ -40,18 +40,18 @@ final class Addresses {
     }
 
     /** A canonical text for a set of addresses, so that facts can be compared. */
-    static String text(Collection<Cidr> addresses) {
+    public static String text(Collection<Cidr> addresses) {
         return addresses.stream().map(Cidr::toString).sorted().collect(Collectors.joining(" "));
     }
 
-    static List<Cidr> parse(String text) {
+    public static List<Cidr> parse(String text) {
         return text.isBlank()
                 ? List.of()
                 : List.of(text.split(" ")).stream().map(Cidr::parse).toList();
     }
 
     /** The link-local address that belongs to a MAC (RFC 4291, appendix A). */
-    static InetAddress linkLocal(byte[] mac) {
+    public static InetAddress linkLocal(byte[] mac) {
         byte[] ip = new byte[16];
         ip[0] = (byte) 0xfe;
         ip[1] = (byte) 0x80;

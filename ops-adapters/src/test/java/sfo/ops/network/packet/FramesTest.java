@@ -1,4 +1,4 @@
-package sfo.ops.network;
+package sfo.ops.network.packet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,6 +8,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import sfo.ops.network.TestNetwork;
 
 class FramesTest {
     private static final byte[] MAC = HexFormat.of().parseHex("027700000100");
