@@ -97,6 +97,11 @@ public interface Host {
         return List.of();
     }
 
+    /** Tests whether the NICs and their switch ports can carry the group's interfaces. Disturbs no client. */
+    default List<Reason> probeNics(GroupDefinition group, Call call) throws HostException {
+        return List.of();
+    }
+
     /** Reads the shares' directories to find problems. Only {@code sfo check} calls this, because of its cost. */
     default List<Reason> probeShares(GroupDefinition group, boolean served, Call call) throws HostException {
         return List.of();

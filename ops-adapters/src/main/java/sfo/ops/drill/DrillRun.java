@@ -20,6 +20,7 @@ import sfo.protocol.control.Drill.Outcome;
 import sfo.protocol.control.Progress;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
@@ -40,13 +41,15 @@ final class DrillRun {
 
     final DrillSite site;
     final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final ReplicaDrills.NicProbe nics;
     private final Consumer<Progress> progress;
     private final List<Drill.Check> checks = new ArrayList<>();
     private final Set<String> broken = new HashSet<>();
     private volatile boolean interrupted;
     private volatile String fatal = "";
 
-    DrillRun(DrillSite site, Consumer<Progress> progress) {
+    DrillRun(DrillSite site, ReplicaDrills.NicProbe nics, Consumer<Progress> progress) {
+        this.nics = nics;
         this.site = site;
         this.progress = progress;
     }
@@ -130,6 +133,14 @@ final class DrillRun {
                     CHECK,
                     call -> site.checkFileSystem(volume, call));
         }
+        check("nics", "Test the switch ports", List.of(), STEP, call -> {
+            for (Reason found : nics.of(group, call)) {
+                if (found.weight() == Reason.Weight.BLOCKS) {
+                    throw new HostException(found.text() + "; " + found.mend());
+                }
+                untested.add(found.resource() + ": " + found.text());
+            }
+        });
     }
 
     private static Optional<Path> smbState(Plan plan, Resource.AnsweringShares verified) {

@@ -33,6 +33,7 @@ import sfo.protocol.control.Drill;
 import sfo.protocol.control.Progress;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Plan;
 
@@ -59,7 +60,13 @@ public final class ReplicaDrills implements Drills, AutoCloseable {
             Path data,
             Path run,
             BiFunction<String, String, Path> mountPoints,
+            NicProbe nics,
             List<Adapter<?>> adapters) {}
+
+    /** See {@link sfo.ops.api.Host#probeNics}. */
+    public interface NicProbe {
+        List<Reason> of(GroupDefinition group, Call call) throws HostException;
+    }
 
     private final Parts parts;
     private final Map<String, DrillRun> running = new ConcurrentHashMap<>();
@@ -116,7 +123,7 @@ public final class ReplicaDrills implements Drills, AutoCloseable {
     @Override
     public Optional<Drill> run(GroupDefinition group, Plan plan, List<String> untested, Consumer<Progress> progress) {
         String name = plan.group();
-        DrillRun run = new DrillRun(new DrillSite(parts, group.name(), name, group.volumes()), progress);
+        DrillRun run = new DrillRun(new DrillSite(parts, group.name(), name, group.volumes()), parts.nics(), progress);
         synchronized (promoted) {
             Long at = promoted.get(group.name());
             if ((at != null && System.nanoTime() - at < PROMOTING.toNanos())

@@ -180,6 +180,7 @@ public final class LinuxHost implements Host, AutoCloseable {
                 settings.data().resolve("drills"),
                 settings.run().resolve("drills"),
                 this::mountPoint,
+                this::probeNics,
                 Stream.<Adapter<?>>concat(
                                 network.adapters().stream(),
                                 Stream.of(
@@ -406,6 +407,11 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public List<Reason> probeNetwork(GroupDefinition group, Call call) throws HostException {
         return new NetworkChecks(exec, probe(), settings, gate).of(group, call);
+    }
+
+    @Override
+    public List<Reason> probeNics(GroupDefinition group, Call call) throws HostException {
+        return network.testNics(group, settings.appliance(), call);
     }
 
     @Override

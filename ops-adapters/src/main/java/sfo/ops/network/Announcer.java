@@ -3,8 +3,10 @@ package sfo.ops.network;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -39,10 +41,14 @@ final class Announcer implements AutoCloseable {
     private static final class Running {
         private final List<RawSocket> sockets;
         private final List<Packet> packets;
+        /** The announced MAC address; empty for resets. */
+        private final byte[] mac;
+
         private final List<Future<?>> repeats = new ArrayList<>();
         private long refreshed = System.nanoTime();
 
-        Running(List<RawSocket> sockets, List<Packet> packets) {
+        Running(List<RawSocket> sockets, List<Packet> packets, byte[] mac) {
+            this.mac = mac;
             this.sockets = sockets;
             this.packets = packets;
         }
@@ -79,12 +85,16 @@ final class Announcer implements AutoCloseable {
         return thread;
     });
 
-    /** Starts only the periodic announcements, for an interface that a previous agent process opened. */
+    /** Starts only the periodic announcements, unless they are already running with this MAC address. */
     void refresh(Namespace where, String device, byte[] mac, List<InetAddress> addresses, Call call)
             throws HostException {
         Key key = announcing(where, device);
+        Running former = running.get(key);
+        if (former != null && Arrays.equals(former.mac, mac)) {
+            return;
+        }
         Running one = announcement(where, device, mac, addresses, call);
-        running.put(key, one);
+        Optional.ofNullable(running.put(key, one)).ifPresent(Running::end);
         refresh(key, one);
     }
 
@@ -114,7 +124,7 @@ final class Announcer implements AutoCloseable {
                 packets.add(() -> socket.trySend(frame));
             }
         }
-        return new Running(List.of(socket), packets);
+        return new Running(List.of(socket), packets, mac);
     }
 
     private void refresh(Key key, Running one) {
@@ -149,7 +159,7 @@ final class Announcer implements AutoCloseable {
             });
         }
         Key key = new Key(where, device, "reset");
-        Running one = new Running(List.of(v4, v6), packets);
+        Running one = new Running(List.of(v4, v6), packets, new byte[0]);
         start(key, one, call);
         long end = AGAIN.get(AGAIN.size() - 1) + 1;
         one.repeat(timer.schedule(() -> stop(key, one), end, TimeUnit.MILLISECONDS));

@@ -18,7 +18,7 @@ import sfo.protocol.plan.Resource.ClosedInterface;
 
 /**
  * Creates the failover interface in the group's namespace, with its MAC and IP addresses, and leaves it down. On a
- * shared NIC it is a macvlan; a {@link SpareNic} is moved there instead. The resource still {@link #holds} after {@link
+ * shared NIC it is a macvlan or an ipvlan; see also {@link SpareNic}. The resource still {@link #holds} after {@link
  * OpenInterfaceAdapter} has opened it, so that a recovering saga sees this step as done.
  */
 final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
@@ -28,20 +28,25 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
     static final String MAC = "mac";
     static final String ADDRESSES = "addresses";
     static final String STATE = "state";
+    /** Absent for a macvlan, as in the checkpoints of earlier releases. */
+    private static final String IPVLAN = "ipvlan";
 
     private final Ip ip;
     private final Namespace host;
     private final Announcer announcer;
     private final FreeAddressAdapter free;
     private final SpareNic spare;
+
     private final Needs needs;
 
-    ClosedInterfaceAdapter(Ip ip, Namespace host, Announcer announcer, FreeAddressAdapter free, Needs needs) {
+    ClosedInterfaceAdapter(
+            Ip ip, Namespace host, Announcer announcer, FreeAddressAdapter free, SecondMac secondMac, Needs needs) {
         this.ip = ip;
         this.host = host;
         this.announcer = announcer;
         this.free = free;
-        this.spare = new SpareNic(ip, host, free);
+        this.spare = new SpareNic(ip, host, free, secondMac);
+
         this.needs = needs;
     }
 
@@ -92,23 +97,27 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
                 && facts.get(PLACE).equals(IN_GROUP_HOST)
                 && facts.get(NIC).equals(nic.device())
                 && facts.get(ADDRESSES).equals(Addresses.text(definition.addresses()))
+                && facts.get(IPVLAN).equals("yes") == nic.ipvlan()
                 && definition
                         .mac()
                         .mac()
+                        .filter(mac -> !nic.ipvlan())
                         .map(mac -> facts.get(MAC).equals(mac.value()))
                         .orElse(true);
     }
 
     @Override
-    public void apply(ClosedInterface resource, Call call) throws HostException {
+    public void apply(ClosedInterface resource, Call step) throws HostException {
         Nic nic = nic(resource.definition(), resource.appliance());
+        // The servers start after this step, so the NFS grace period does not run out while the port blocks.
+        Call call = free.awaitPort(resource.definition(), nic, step);
         announcer.stop(Namespace.of(resource.group()), resource.definition().slot());
         if (nic.use() == Nic.Use.SHARED) {
             Wanted wanted = new Wanted(
                     resource.definition().addresses(),
-                    resource.definition().mac().mac(),
+                    resource.definition().mac().mac().filter(mac -> !nic.ipvlan()),
                     false);
-            make(resource, nic.device(), wanted, call);
+            make(resource, nic.device(), Ip.kind(nic), wanted, call);
             return;
         }
         ReentrantLock lock = free.spare(nic.device());
@@ -135,11 +144,12 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
                 lock.unlock();
             }
         } else if (!before.isNothing()) {
+            boolean ipvlan = before.get(IPVLAN).equals("yes");
             Wanted wanted = new Wanted(
                     Addresses.parse(before.get(ADDRESSES)),
-                    Optional.of(new Mac(before.get(MAC))),
+                    Optional.of(new Mac(before.get(MAC))).filter(mac -> !ipvlan),
                     before.get(STATE).equals("up"));
-            make(resource, before.get(NIC), wanted, call);
+            make(resource, before.get(NIC), ipvlan ? "ipvlan" : "macvlan", wanted, call);
         } else if (group.isSound()) {
             List<String> lines = new ArrayList<>();
             if (ip.link(group, slot, call).isPresent()) {
@@ -164,12 +174,12 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
             return Facts.NOTHING;
         }
         String below = ip.links(host, call).stream()
-                .filter(l ->
-                        l.index() == link.get().parent() && link.get().kind().equals("macvlan"))
+                .filter(l -> l.index() == link.get().parent() && link.get().isSubinterface())
                 .map(Ip.Link::name)
                 .findFirst()
                 .orElse("none of this host's");
-        return facts(link.get(), below);
+        Facts facts = facts(link.get(), below);
+        return link.get().kind().equals("ipvlan") ? facts.with(IPVLAN, "yes") : facts;
     }
 
     static Facts facts(Ip.Link link, String nic) {
@@ -186,13 +196,14 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
                 link.up() ? "up" : "down");
     }
 
-    private void make(ClosedInterface resource, String device, Wanted wanted, Call call) throws HostException {
+    private void make(ClosedInterface resource, String device, String kind, Wanted wanted, Call call)
+            throws HostException {
         String slot = resource.definition().slot();
         Namespace group = Namespace.of(resource.group()).needed();
         Ip.Link nic = Nics.named(device, ip.links(host, call), slot);
         Optional<Ip.Link> there = ip.link(group, slot, call);
         boolean fits = there.isPresent()
-                && there.get().kind().equals("macvlan")
+                && there.get().kind().equals(kind)
                 && there.get().parent() == nic.index();
         if (there.isPresent() && !fits) {
             ip.act(group, List.of("link set dev " + slot + " down", "link del dev " + slot), call);
@@ -202,9 +213,9 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
             ip.act(
                     host,
                     List.of("link add link " + device + " name " + slot + mac + " netns " + group.argument()
-                            + " type macvlan mode bridge"),
+                            + Ip.type(kind)),
                     call);
-            there = Optional.of(Ip.Link.fresh(slot, wanted.mac()));
+            there = Optional.of(Ip.Link.fresh(slot, kind, wanted.mac()));
         }
         settle(ip, group, there.get(), wanted, call);
     }

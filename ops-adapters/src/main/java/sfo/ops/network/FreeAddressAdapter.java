@@ -37,12 +37,14 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
 
     private final Ip ip;
     private final Namespace host;
+    private final SwitchPorts ports;
     private final Needs needs;
     private final Map<FreeAddress, Verdict> verdicts = new ConcurrentHashMap<>();
-    private final Map<String, Object> probes = new ConcurrentHashMap<>();
+    private final Map<String, ReentrantLock> probes = new ConcurrentHashMap<>();
     private final Map<String, ReentrantLock> spares = new ConcurrentHashMap<>();
 
-    FreeAddressAdapter(Ip ip, Namespace host, Needs needs) {
+    FreeAddressAdapter(Ip ip, Namespace host, SwitchPorts ports, Needs needs) {
+        this.ports = ports;
         this.ip = ip;
         this.host = host;
         this.needs = needs;
@@ -65,11 +67,53 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
 
     @Override
     public Facts inspect(FreeAddress resource, Call call) throws HostException {
-        // A step waits for the probe that was started ahead of it, and uses its result.
-        synchronized (
-                probes.computeIfAbsent(
-                        resource.group() + "/" + resource.definition().slot(), slot -> new Object())) {
+        Nic nic = ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance());
+        raiseSpare(nic, call);
+        return ports.mayBlock(resource.definition(), nic.device(), call) ? Facts.NOTHING : verdict(resource, call);
+    }
+
+    private void raiseSpare(Nic nic, Call call) throws HostException {
+        if (nic.use() == Nic.Use.SPARE) {
+            ReentrantLock lock = spare(nic.device());
+            lock.lock();
+            try {
+                ports.raiseSpare(nic.device(), call);
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    /** Brings a spare NIC up. See also {@link SwitchPorts#awaitForwarding}. */
+    Call awaitPort(FailoverInterface slot, Nic nic, Call call) throws HostException {
+        if (nic.use() == Nic.Use.SHARED) {
+            return ports.awaitForwarding(slot, nic.device(), call);
+        }
+        // The lock keeps the NIC from moving during the wait. Another step may hold it for its own wait.
+        Duration left = call.left();
+        ReentrantLock lock = spare(nic.device());
+        lock.lock();
+        try {
+            Call rest = new Call(call.tag(), System.nanoTime() + left.toNanos(), call.progress());
+            ports.raiseSpare(nic.device(), rest);
+            return ports.awaitForwarding(slot, nic.device(), rest);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** A step waits for the probe that was started ahead of it, and uses its result. */
+    private Facts verdict(FreeAddress resource, Call call) throws HostException {
+        Nic nic = ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance());
+        ReentrantLock lock = nic.use() == Nic.Use.SPARE
+                ? spare(nic.device())
+                : probes.computeIfAbsent(
+                        resource.group() + "/" + resource.definition().slot(), slot -> new ReentrantLock());
+        lock.lock();
+        try {
             return recentOrNew(resource, call);
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -79,18 +123,9 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
             return last.facts();
         }
         Nic nic = ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance());
-        Facts facts;
-        if (nic.use() == Nic.Use.SHARED) {
-            facts = onShared(resource, nic.device(), call);
-        } else {
-            ReentrantLock lock = spare(nic.device());
-            lock.lock();
-            try {
-                facts = onSpare(resource, nic.device(), call);
-            } finally {
-                lock.unlock();
-            }
-        }
+        Facts facts = nic.use() == Nic.Use.SHARED
+                ? onShared(resource, nic.device(), call)
+                : onSpare(resource, nic.device(), call);
         verdicts.put(resource, new Verdict(facts, System.nanoTime()));
         return facts;
     }
@@ -102,13 +137,15 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
     }
 
     @Override
-    public void apply(FreeAddress resource, Call call) throws HostException {
-        if (holds(resource, inspect(resource, call))) {
+    public void apply(FreeAddress resource, Call step) throws HostException {
+        Call call = awaitPort(
+                resource.definition(), ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance()), step);
+        if (holds(resource, verdict(resource, call))) {
             return;
         }
         // Probe again: the host that answered earlier may be gone.
         verdicts.remove(resource);
-        Facts facts = inspect(resource, call);
+        Facts facts = verdict(resource, call);
         if (holds(resource, facts)) {
             return;
         }
@@ -141,7 +178,10 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
         List<Ip.Link> links = ip.links(host, call);
         String slot = resource.definition().slot();
         Namespace group = Namespace.of(resource.group());
-        Optional<Ip.Link> moved = group.isSound() ? ip.link(group, slot, call) : Optional.empty();
+        Optional<Ip.Link> moved =
+                group.isSound() && links.stream().noneMatch(link -> link.name().equals(device))
+                        ? ip.link(group, slot, call)
+                        : Optional.empty();
         if (moved.isPresent() && moved.get().up()) {
             return probe(resource, group, moved.get(), links, call);
         }
@@ -150,15 +190,12 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
             return free(resource.definition());
         }
         Ip.Link nic = Nics.named(device, links, slot);
-        if (nic.up()) {
-            return probe(resource, host, nic, links, call);
-        }
-        try {
-            ip.act(host, List.of("link set dev " + device + " up"), call);
-            return probe(resource, host, RaisedInterfaceAdapter.awaitCarrier(ip, host, device, call), links, call);
-        } finally {
-            ip.act(host, List.of("link set dev " + device + " down"), call);
-        }
+        return probe(
+                resource,
+                host,
+                nic.carrier() || !nic.up() ? nic : RaisedInterfaceAdapter.awaitCarrier(ip, host, device, call),
+                links,
+                call);
     }
 
     private static Facts free(FailoverInterface definition) {

@@ -11,17 +11,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.network.packet.Addresses;
+import sfo.ops.network.packet.Libc;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.Nic;
@@ -30,6 +30,7 @@ import sfo.protocol.plan.Resource.OpenInterface;
 /**
  * Lets the active appliance reach its own failover addresses. Linux passes no frames between a NIC and a macvlan on it, but it
  * does between two macvlans. So the host gets a second macvlan, without addresses, and a route to each failover address.
+ * The same holds for ipvlans, except that replies arrive on the NIC.
  *
  * <p>The host's traffic enters the failover interface like any other client's. It therefore stops when that interface goes down
  * or its isolation lease expires. Both sides have permanent neighbour entries, so the link sends nothing to the network.
@@ -77,7 +78,7 @@ final class HostLink {
     }
 
     static boolean is(Ip.Link link) {
-        return link.kind().equals("macvlan") && NAME.matcher(link.name()).matches();
+        return link.isSubinterface() && NAME.matcher(link.name()).matches();
     }
 
     /** Creates or repairs the link to an open interface. Changes nothing that is already correct. */
@@ -116,9 +117,10 @@ final class HostLink {
                 .filter(link -> is(link)
                         && link.name().equals(name)
                         && link.mtu() == nic.mtu()
+                        && link.kind().equals(Ip.kind(wanted))
                         && link.parentName().equals(nic.name()))
                 .findFirst();
-        String mac = existing.isPresent() ? existing.get().mac() : create(open, nic, call);
+        String mac = existing.isPresent() ? existing.get().mac() : create(open, wanted, nic, call);
 
         List<String> lines = new ArrayList<>();
         boolean up = existing.filter(Ip.Link::up).isPresent();
@@ -182,16 +184,16 @@ final class HostLink {
     }
 
     /** Returns the new link's MAC address. */
-    private String create(OpenInterface open, Ip.Link nic, Call call) throws HostException {
+    private String create(OpenInterface open, Nic wanted, Ip.Link nic, Call call) throws HostException {
         String slot = open.definition().slot();
         String name = name(open.group(), slot);
         remove(open.group(), slot, call);
-        String mac = mac(name, nic);
+        String mac = wanted.ipvlan() ? nic.mac() : mac(name, nic);
         ip.act(
                 host,
                 List.of(
-                        "link add link " + nic.name() + " name " + name + " address " + mac + " mtu " + MTU_WITHOUT_IPV6
-                                + " arp off multicast off type macvlan mode bridge",
+                        "link add link " + nic.name() + " name " + name + (wanted.ipvlan() ? "" : " address " + mac)
+                                + " mtu " + MTU_WITHOUT_IPV6 + " arp off multicast off" + Ip.type(Ip.kind(wanted)),
                         "link set dev " + name + " mtu " + nic.mtu(),
                         "link set dev " + name + " alias \"simple-failover: to " + slot + " of " + open.group() + "\""),
                 call);
@@ -204,9 +206,8 @@ final class HostLink {
      */
     private static String mac(String name, Ip.Link nic) throws HostException {
         try {
-            byte[] seed = (Files.readString(BOOT_ID) + name + nic.mac()).getBytes(StandardCharsets.UTF_8);
-            byte[] hash = HexFormat.of().parseHex(UUID.nameUUIDFromBytes(seed).toString(), 26, 36);
-            return "02:" + HexFormat.ofDelimiter(":").formatHex(hash);
+            return Addresses.localMac(Files.readString(BOOT_ID) + name + nic.mac())
+                    .value();
         } catch (IOException e) {
             throw new HostException("cannot read " + BOOT_ID + ": " + e.getMessage(), e);
         }

@@ -16,7 +16,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.network.packet.Addresses;
 import sfo.ops.network.packet.Frames;
+import sfo.protocol.model.Mac;
 
 /** Sends several rounds of probes to a set of addresses, and collects the replies. Not thread-safe. */
 final class Inquiry implements AutoCloseable {
@@ -49,7 +51,28 @@ final class Inquiry implements AutoCloseable {
     /** Adds ARP or neighbour discovery probes on one device. {@code senders} maps each target to a source address. */
     void neighbours(Namespace where, Ip.Link device, Map<InetAddress, InetAddress> senders, Call call)
             throws HostException {
-        byte[] mac = new sfo.protocol.model.Mac(device.mac()).octets();
+        neighbours(where, device, new Mac(device.mac()), senders, frame -> true, call);
+    }
+
+    /** Adds probes from a MAC address that change no host's entry for another. Only replies sent to that address count. */
+    void roundTrip(Namespace where, Ip.Link device, Mac from, Collection<InetAddress> targets, Call call)
+            throws HostException {
+        byte[] mac = from.octets();
+        Map<InetAddress, InetAddress> senders = new LinkedHashMap<>();
+        targets.forEach(to ->
+                senders.put(to, to.getAddress().length == 16 ? Addresses.linkLocal(mac) : Frames.address(new byte[4])));
+        neighbours(where, device, from, senders, frame -> Arrays.equals(frame, 0, 6, mac, 0, 6), call);
+    }
+
+    private void neighbours(
+            Namespace where,
+            Ip.Link device,
+            Mac from,
+            Map<InetAddress, InetAddress> senders,
+            Predicate<byte[]> counts,
+            Call call)
+            throws HostException {
+        byte[] mac = from.octets();
         for (int type : new int[] {RawSocket.ETH_P_ARP, RawSocket.ETH_P_IPV6}) {
             List<InetAddress> targets = senders.keySet().stream()
                     .filter(a -> (a.getAddress().length == 16) == (type == RawSocket.ETH_P_IPV6))
@@ -63,8 +86,12 @@ final class Inquiry implements AutoCloseable {
                     socket,
                     frame -> Frames.owner(frame)
                             .filter(owner -> targets.contains(owner.address())
+                                    && counts.test(frame)
                                     && !owner.mac().equals(device.mac()))
                             .map(owner -> new Frames.Owner(owner.address(), how + owner.mac())));
+            if (!from.value().equals(device.mac())) {
+                socket.receiveFor(device.index(), mac);
+            }
             for (InetAddress target : targets) {
                 byte[] frame = Frames.question(mac, senders.getOrDefault(target, target), target);
                 questions.add(new Question(target, socket, () -> socket.send(frame)));

@@ -15,6 +15,7 @@ import sfo.ops.network.packet.Frames;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Mac;
+import sfo.protocol.model.Nic;
 
 /** Runs {@code ip} in batch mode, with one process for any number of queries or changes. */
 public final class Ip {
@@ -48,10 +49,20 @@ public final class Ip {
             int mtu,
             String masterKind) {
 
-        /** The state of a newly created macvlan. */
-        static Link fresh(String name, Optional<Mac> mac) {
+        /** Whether this is a port of a bridge or bond. */
+        boolean isPort() {
+            return !master.isEmpty() && !masterKind.equals("vrf");
+        }
+
+        /** Whether this is a macvlan or an ipvlan. A NIC can carry only one of the two kinds at a time. */
+        boolean isSubinterface() {
+            return kind.equals("macvlan") || kind.equals("ipvlan");
+        }
+
+        /** The state of a newly created macvlan or ipvlan. */
+        static Link fresh(String name, String kind, Optional<Mac> mac) {
             String address = mac.map(Mac::value).orElse("");
-            return new Link(0, name, address, false, false, true, "macvlan", "", 0, "", List.of(), 0, "");
+            return new Link(0, name, address, false, false, true, kind, "", 0, "", List.of(), 0, "");
         }
 
         /** The configured addresses, without the IPv6 link-local ones that the kernel generates. */
@@ -74,6 +85,15 @@ public final class Ip {
                     .findFirst()
                     .orElse(Frames.address(new byte[v6 ? 16 : 4]));
         }
+    }
+
+    static String kind(Nic nic) {
+        return nic.ipvlan() ? "ipvlan" : "macvlan";
+    }
+
+    /** The end of the command that creates a macvlan or an ipvlan. */
+    static String type(String kind) {
+        return " type " + kind + (kind.equals("ipvlan") ? " mode l2 bridge" : " mode bridge");
     }
 
     /** All devices of a namespace with their addresses. */

@@ -25,35 +25,84 @@ public final class LinkProbes {
     /** The delay before the next test, after the gateway has answered on an otherwise silent network. */
     private static final Duration RETEST = Duration.ofSeconds(5);
 
+    /** A member stands by for this long before its first test of a second MAC address. An owner resumes sooner. */
+    private static final Duration FIRST_MAC_TEST = Duration.ofSeconds(10);
+    /** The test is repeated only until it has passed. */
+    private static final Duration MAC_RETEST = Duration.ofMinutes(1);
+
+    private record Standby(Nic nic, long testAt) {}
+
     private record Traffic(long packets, long testAt, boolean dead) {}
 
     private final Ip ip;
     private final LinkWatch links;
     private final LifeProbe probe;
+    private final SwitchPorts ports;
+    private final SecondMac secondMac;
     private final String appliance;
+    private final Map<String, Standby> standbys = new ConcurrentHashMap<>();
     private final Map<String, Traffic> traffic = new ConcurrentHashMap<>();
 
-    LinkProbes(Ip ip, LinkWatch links, LifeProbe probe, String appliance) {
+    LinkProbes(Ip ip, LinkWatch links, LifeProbe probe, SwitchPorts ports, SecondMac secondMac, String appliance) {
+        this.ports = ports;
+        this.secondMac = secondMac;
         this.ip = ip;
         this.links = links;
         this.probe = probe;
         this.appliance = appliance;
     }
 
-    /** @param served whether the group is served here. If not, a spare NIC is down and is not probed. */
+    /** @param served whether the group is served here. If not, a spare NIC is brought up, so that its port forwards before a failover. */
     public List<Fault> faults(GroupDefinition group, boolean served, Call call) throws HostException {
         List<Fault> found = new ArrayList<>();
         for (FailoverInterface slot : group.interfaces()) {
             Nic nic = slot.nics().get(appliance);
-            if (nic != null && (served || nic.use() == Nic.Use.SHARED)) {
-                problem(group.name(), slot, nic, call)
-                        .ifPresent(problem -> found.add(Fault.Kind.LINK.fails(
-                                slot.slot(),
-                                "clients cannot reach " + slot.slot() + ": NIC " + nic.device() + " of " + appliance
-                                        + " " + problem)));
+            if (nic == null) {
+                continue;
             }
+            String key = group.name() + "/" + slot.slot();
+            Optional<String> problem =
+                    served || nic.use() == Nic.Use.SHARED ? problem(group.name(), slot, nic, call) : Optional.empty();
+            if (served) {
+                standbys.remove(key);
+            } else if (problem.isEmpty()) {
+                problem = standBy(key, slot, nic, call);
+            }
+            problem.ifPresent(text -> found.add(Fault.Kind.LINK.fails(
+                    slot.slot(),
+                    "clients cannot reach " + slot.slot() + ": NIC " + nic.device() + " of " + appliance + " " + text
+                            + " (see: sfo check " + group.name() + ")")));
         }
         return found;
+    }
+
+    private Optional<String> standBy(String key, FailoverInterface slot, Nic nic, Call call) throws HostException {
+        Optional<Ip.Link> link = links.links(call).stream()
+                .filter(it -> it.name().equals(nic.device()))
+                .findFirst();
+        if (link.isEmpty()) {
+            standbys.remove(key);
+            return Optional.empty();
+        }
+        if (link.get().isPort()) {
+            return Optional.of("is a port of " + link.get().master());
+        }
+        long now = System.nanoTime();
+        boolean tests = SecondMac.applies(slot, nic);
+        Standby standby = standbys.get(key);
+        if (standby == null || !standby.nic.equals(nic)) {
+            // Only once, so that an administrator can take the NIC down.
+            if (nic.use() == Nic.Use.SPARE) {
+                ports.raiseSpare(nic.device(), call);
+            }
+            standbys.put(key, new Standby(nic, now + FIRST_MAC_TEST.toNanos()));
+        } else if (tests && now - standby.testAt >= 0 && secondMac.last(nic.device()) != SecondMac.Result.PASSES) {
+            standbys.put(key, new Standby(nic, now + MAC_RETEST.toNanos()));
+            secondMac.test(slot, link.get(), call);
+        }
+        return tests && secondMac.last(nic.device()) == SecondMac.Result.FILTERED
+                ? Optional.of("is on a switch port that drops a second MAC address")
+                : Optional.empty();
     }
 
     private Optional<String> problem(String group, FailoverInterface slot, Nic nic, Call call) throws HostException {

@@ -1,25 +1,44 @@
 package sfo.ops.network;
 
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
 
 /** Follows the kernel's link events, and caches the host's links between them. */
 final class LinkWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LinkWatch.class);
     private static final Duration WAIT = Duration.ofSeconds(10);
 
+    /** If the agent starts this soon after a boot, every link may have just come up. */
+    private static final Duration BOOTING = Duration.ofMinutes(5);
+
+    // The offsets in a link message of rtnetlink, and its flag IFF_LOWER_UP.
+    private static final int INDEX = 20;
+    private static final int FLAGS = 24;
+    private static final int CARRIER = 0x10000;
+
+    private final SwitchPorts ports;
+    /** The indexes of the devices that have carrier. */
+    private final Set<Integer> connected = ConcurrentHashMap.newKeySet();
+
     private final Ip ip;
     private final Namespace host;
     private List<Ip.Link> links = List.of();
     private volatile boolean closed;
 
-    LinkWatch(Ip ip, Namespace host) {
+    LinkWatch(Ip ip, Namespace host, SwitchPorts ports) {
+        this.ports = ports;
         this.ip = ip;
         this.host = host;
     }
@@ -34,10 +53,14 @@ final class LinkWatch implements AutoCloseable {
     private void run(Consumer<String> listener) {
         while (!closed) {
             try (RawSocket events = RawSocket.linkEvents(host, Call.within(WAIT))) {
+                readCarriers();
                 changed(listener); // Events may have been missed.
                 while (!closed) {
                     RawSocket.await(List.of(events), WAIT.toMillis());
-                    if (events.receive().isPresent()) {
+                    Optional<byte[]> event = events.receive();
+                    if (event.isPresent()) {
+                        ByteBuffer message = ByteBuffer.wrap(event.get()).order(ByteOrder.nativeOrder());
+                        onCarrier(message.getInt(INDEX), (message.getInt(FLAGS) & CARRIER) != 0, true);
                         changed(listener);
                     }
                 }
@@ -45,6 +68,23 @@ final class LinkWatch implements AutoCloseable {
                 LOG.warn("cannot follow link events, retrying: {}", e.getMessage());
                 LockSupport.parkNanos(WAIT.toNanos());
             }
+        }
+    }
+
+    private void readCarriers() throws HostException {
+        if (Exec.find("ip").isEmpty()) {
+            return; // A witness needs none, and a member reports it as a missing prerequisite.
+        }
+        // On Linux, this clock starts at boot.
+        boolean recent = !connected.isEmpty() || System.nanoTime() < BOOTING.toNanos();
+        ip.links(host, Call.within(WAIT)).forEach(link -> onCarrier(link.index(), link.carrier(), recent));
+    }
+
+    private void onCarrier(int index, boolean carrier, boolean recent) {
+        if (!carrier) {
+            connected.remove(index);
+        } else if (connected.add(index) && recent) {
+            ports.onLinkUp(index);
         }
     }
 

@@ -18,6 +18,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.DaemonThreads;
 import sfo.ops.exec.ProcFs;
+import sfo.ops.network.packet.Libc;
 
 /**
  * A network namespace: the agent's own, or a named one.

@@ -9,11 +9,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.network.packet.Libc;
 
 /** Checks the prerequisites of the network adapters. */
 final class Needs {
@@ -21,8 +24,8 @@ final class Needs {
             new TreeMap<>(Map.of(12, "CAP_NET_ADMIN", 13, "CAP_NET_RAW", 21, "CAP_SYS_ADMIN"));
 
     private final Exec exec;
-    /** Cached once the kernel is known to support macvlan. */
-    private volatile boolean macvlan;
+    /** The kinds of device that the kernel is known to support. */
+    private final Set<String> supported = ConcurrentHashMap.newKeySet();
 
     Needs(Exec exec) {
         this.exec = exec;
@@ -49,31 +52,38 @@ final class Needs {
                     "JNA's native library (" + e.getMessage() + ")",
                     "start the agent with -Djna.tmpdir=DIR, a directory that is not mounted noexec"));
         }
-        if (ip && have.testBit(12) && !macvlan) {
+        if (ip && have.testBit(12)) {
             macvlan(lacks);
         }
         return lacks;
     }
 
-    /**
-     * Checks that the kernel supports macvlan. Creating one on loopback always fails, but the error gives the answer.
-     */
+    /** Whether the kernel has a kind of device. Creating one on loopback always fails, but the error gives the answer. */
+    boolean supports(String kind) throws HostException {
+        if (supported.contains(kind)) {
+            return true;
+        }
+        String error = exec.run(
+                        Call.within(Duration.ofSeconds(5)),
+                        "ip",
+                        "link",
+                        "add",
+                        "sfo-probe",
+                        "link",
+                        "lo",
+                        "type",
+                        kind)
+                .err();
+        if (error.contains("Invalid argument")) {
+            supported.add(kind);
+        }
+        return !error.contains("Unknown device type") && !error.contains("not supported");
+    }
+
     private void macvlan(List<Lack> lacks) {
         try {
-            Exec.Output output = exec.run(
-                    Call.within(Duration.ofSeconds(5)),
-                    "ip",
-                    "link",
-                    "add",
-                    "sfo-probe",
-                    "link",
-                    "lo",
-                    "type",
-                    "macvlan");
-            if (output.err().contains("Unknown device type") || output.err().contains("not supported")) {
+            if (!supports("macvlan")) {
                 lacks.add(new Lack("macvlan devices in the kernel", "modprobe macvlan (CONFIG_MACVLAN)"));
-            } else {
-                macvlan = output.err().contains("Invalid argument");
             }
         } catch (HostException e) {
             lacks.add(new Lack("a working check for macvlan support in the kernel (" + e.getMessage() + ")", "ip -V"));

@@ -32,6 +32,8 @@ public final class Network implements AutoCloseable {
     private final LeaseAdapter lease;
     private final LinkWatch linkWatch;
     private final HostLink hostLink;
+    private final SwitchPorts ports;
+    private final SecondMac secondMac;
     private final OpenInterfaceAdapter open;
     private final Connections connections = new Connections();
 
@@ -41,20 +43,22 @@ public final class Network implements AutoCloseable {
         this.ip = new Ip(exec);
         this.needs = new Needs(exec);
         this.lease = new LeaseAdapter(exec);
-        this.linkWatch = new LinkWatch(ip, host);
+        this.ports = new SwitchPorts(ip, host);
+        this.secondMac = new SecondMac(ip, host, ports, needs);
+        this.linkWatch = new LinkWatch(ip, host, ports);
         this.hostLink = new HostLink(ip, host);
         this.open = new OpenInterfaceAdapter(ip, announcer, hostLink, needs);
     }
 
     /** Creates the adapters. Call it only once. */
     public List<Adapter<? extends Resource>> adapters() {
-        FreeAddressAdapter free = new FreeAddressAdapter(ip, host, needs);
+        FreeAddressAdapter free = new FreeAddressAdapter(ip, host, ports, needs);
         return List.of(
                 new GroupHostAdapter(ip, announcer, hostLink, needs),
                 free,
-                new ClosedInterfaceAdapter(ip, host, announcer, free, needs),
+                new ClosedInterfaceAdapter(ip, host, announcer, free, secondMac, needs),
                 lease,
-                new RaisedInterfaceAdapter(ip, host, needs),
+                new RaisedInterfaceAdapter(ip, host, ports, secondMac, needs),
                 open);
     }
 
@@ -72,16 +76,27 @@ public final class Network implements AutoCloseable {
         if (link.isEmpty()) {
             return Map.of();
         }
+        // A reply to a probe names no address of an ipvlan, so only its NIC receives it.
+        Optional<Ip.Link> nic = link.get().kind().equals("ipvlan")
+                ? ip.links(host, call).stream()
+                        .filter(it -> it.index() == link.get().parent())
+                        .findFirst()
+                : Optional.empty();
         try (Inquiry inquiry = new Inquiry()) {
             inquiry.neighbours(
-                    group,
-                    link.get(),
+                    nic.isPresent() ? host : group,
+                    nic.orElse(link.get()),
                     check.definition().addresses().stream()
                             .collect(Collectors.toMap(
                                     Cidr::address, address -> Frames.address(new byte[address.isV6() ? 16 : 4]))),
                     call);
             return inquiry.run(Inquiry.Rhythm.SHORT, answered -> !answered.isEmpty(), call);
         }
+    }
+
+    /** Tests whether this appliance's NICs and their switch ports can carry the group's interfaces. */
+    public List<Reason> testNics(GroupDefinition group, String appliance, Call call) throws HostException {
+        return new NicFindings(ip, host, secondMac, needs, group, appliance).all(call);
     }
 
     public LifeProbe probe() {
@@ -99,7 +114,7 @@ public final class Network implements AutoCloseable {
     }
 
     public LinkProbes linkProbes(String appliance) {
-        return new LinkProbes(ip, linkWatch, probe(), appliance);
+        return new LinkProbes(ip, linkWatch, probe(), ports, secondMac, appliance);
     }
 
     /** The failover interfaces of a served group that the host itself cannot reach. */

@@ -37,7 +37,7 @@ final class Nics {
                         link.addresses().stream().map(Cidr::toString).toList(),
                         survey.use(link).orElse("free"),
                         link.mtu(),
-                        link.masterKind().equals("vrf") ? "" : link.master()))
+                        link.isPort() ? link.master() : ""))
                 .toList();
     }
 
@@ -64,12 +64,23 @@ final class Nics {
 
     private Survey takeSurvey(Call call) throws HostException {
         List<JsonNode> answers = ip.ask(host, List.of("addr show", "route show table all"), call);
-        List<Ip.Link> groups = new ArrayList<>();
+        return new Survey(Ip.links(answers.get(0)), answers.get(1), carried(call));
+    }
+
+    /** A macvlan or ipvlan in a group's namespace, which depends on its parent device. */
+    record Carried(Namespace where, Ip.Link link) {
+        boolean isOn(Ip.Link nic) {
+            return link.parent() == nic.index() && link.parentName().isEmpty();
+        }
+    }
+
+    List<Carried> carried(Call call) throws HostException {
+        List<Carried> groups = new ArrayList<>();
         for (Namespace group : Namespace.groupHosts()) {
             try {
                 ip.links(group, call).stream()
-                        .filter(l -> l.kind().equals("macvlan"))
-                        .forEach(groups::add);
+                        .filter(Ip.Link::isSubinterface)
+                        .forEach(link -> groups.add(new Carried(group, link)));
             } catch (HostException e) {
                 if (group.isSound()) {
                     throw e;
@@ -77,11 +88,10 @@ final class Nics {
                 // The group's namespace was removed meanwhile.
             }
         }
-        return new Survey(Ip.links(answers.get(0)), answers.get(1), groups);
+        return groups;
     }
 
-    /** @param groups the macvlans in groups' namespaces, which depend on their parent devices */
-    private record Survey(List<Ip.Link> links, JsonNode routes, List<Ip.Link> groups) {
+    private record Survey(List<Ip.Link> links, JsonNode routes, List<Carried> groups) {
         Optional<String> use(Ip.Link link) {
             if (!link.ethernet()) {
                 return Optional.of("not an Ethernet device");
@@ -100,9 +110,9 @@ final class Nics {
                     return Optional.of("has the port " + other.name());
                 }
             }
-            for (Ip.Link group : groups) {
-                if (group.parent() == link.index() && group.parentName().isEmpty()) {
-                    return Optional.of("carries " + group.name() + " of a group");
+            for (Carried group : groups) {
+                if (group.isOn(link)) {
+                    return Optional.of("carries " + group.link().name() + " of a group");
                 }
             }
             return route(link.name());

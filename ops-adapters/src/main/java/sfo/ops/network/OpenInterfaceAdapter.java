@@ -165,7 +165,10 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
         Namespace group = Namespace.of(resource.group());
         String slot = resource.definition().slot();
         connectHost(resource, call);
-        if (announcer.announces(group, slot)) {
+        // An ipvlan follows its NIC's MAC address, which a bond or bridge can change.
+        if (announcer.announces(group, slot)
+                && !ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance())
+                        .ipvlan()) {
             return;
         }
         for (Ip.Link link : Ip.links(ip.ask(group, List.of("addr show"), call).get(0))) {

@@ -1,6 +1,5 @@
 package sfo.ops.network;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,9 +36,13 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
 
     private final Ip ip;
     private final Namespace host;
+    private final SwitchPorts ports;
+    private final SecondMac secondMac;
     private final Needs needs;
 
-    RaisedInterfaceAdapter(Ip ip, Namespace host, Needs needs) {
+    RaisedInterfaceAdapter(Ip ip, Namespace host, SwitchPorts ports, SecondMac secondMac, Needs needs) {
+        this.ports = ports;
+        this.secondMac = secondMac;
         this.ip = ip;
         this.host = host;
         this.needs = needs;
@@ -81,7 +84,7 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         }
         try {
             raise(ip, group, definition, resource.appliance(), link, call);
-            prove(resource, group, link, call);
+            prove(resource, group, link, awaitMovedNic(resource, group, link, call));
         } catch (HostException e) {
             try {
                 lower(ip, group, definition.slot(), Call.of(call.tag(), Duration.ofSeconds(5)));
@@ -99,6 +102,16 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         }
     }
 
+    /** A spare NIC that was moved has only now gained carrier, so its switch port may still block. */
+    private Call awaitMovedNic(RaisedInterface resource, Namespace group, Ip.Link link, Call call)
+            throws HostException {
+        return link.isSubinterface()
+                        || resource.definition().gateways().isEmpty()
+                        || !closed(ip, group, link.name(), call).carrier()
+                ? call
+                : ports.awaitAnswer(group, link, resource.definition(), System.nanoTime(), call);
+    }
+
     /** The device that {@link ClosedInterfaceAdapter} created. */
     static Ip.Link closed(Ip ip, Namespace group, String slot, Call call) throws HostException {
         return ip.link(group, slot, call)
@@ -113,7 +126,11 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         List<String> lines = new ArrayList<>();
         if (definition.addresses().stream().anyMatch(Cidr::isV6)) {
             // The kernel drops the link-local address when the link goes down, and MLD reports need it.
-            byte[] mac = new Mac(link.mac()).octets();
+            // An ipvlan must not take the link-local address of its NIC, which has the same MAC address.
+            byte[] mac = (link.kind().equals("ipvlan")
+                            ? Addresses.localMac(link.mac() + group + slot)
+                            : new Mac(link.mac()))
+                    .octets();
             lines.add("addr replace " + Addresses.linkLocal(mac).getHostAddress() + "/64 dev " + slot + " nodad");
         }
         lines.add("link set dev " + slot + " up");
@@ -169,6 +186,9 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
                     proveWithoutGateway(resource, group, link, gateways, !answered.isEmpty(), call);
                     return;
                 } else if (!answered.contains(asked.getKey())) {
+                    if (answered.isEmpty()) {
+                        refuseFilteredMac(resource, group, link, gateways, call);
+                    }
                     String nic = ClosedInterfaceAdapter.nic(definition, resource.appliance())
                             .device();
                     throw new HostException("gateway " + asked.getKey().getHostAddress() + " is not responding to "
@@ -196,14 +216,16 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
                 + gateways.keySet().stream().map(InetAddress::getHostAddress).collect(Collectors.joining(", "))
                 + " is not responding";
         Nic nic = ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance());
-        if (!oneAnswered && nic.use() == Nic.Use.SHARED) {
-            refuseFilteredMac(nic.device(), group, link, gateways, call);
+        if (!oneAnswered) {
+            refuseFilteredMac(resource, group, link, gateways, call);
         }
         boolean proved = oneAnswered || proveByNeighbours(resource, group, link, call);
         if (!proved && resource.fallback().orElseThrow() == RaisedInterface.Fallback.NEIGHBOUR) {
-            throw new HostException(
-                    silent + " on NIC " + nic.device()
-                            + ", and neither is any neighbour; check the cable, the switch port and the VLAN; if only the router is down, fail over with --override");
+            throw new HostException(silent + " on NIC " + nic.device()
+                    + ", and neither is any neighbour; check the cable, the switch port and the VLAN; if only the router is down, fail over with --override"
+                    + (!nic.ipvlan() && secondMac.last(nic.device()) == SecondMac.Result.FILTERED
+                            ? "; " + secondMac.advice(resource.group(), link.name(), resource.appliance(), nic)
+                            : ""));
         }
         LOG.warn("{} on {}; only clients on its own network can reach {}", silent, link.name(), resource.group());
     }
@@ -215,10 +237,8 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         Map<InetAddress, InetAddress> known = new LinkedHashMap<>();
         String nic =
                 ClosedInterfaceAdapter.nic(definition, resource.appliance()).device();
-        for (JsonNode neighbour : ip.ask(host, List.of("neigh show"), call).get(0)) {
-            InetAddress address =
-                    Cidr.literal("neighbour", neighbour.path("dst").asText());
-            if (neighbour.path("dev").asText().equals(nic) && neighbour.hasNonNull("lladdr") && known.size() < 16) {
+        for (InetAddress address : ports.neighbours(definition, call)) {
+            if (!definition.gateways().contains(address)) {
                 onLink(definition, address).ifPresent(sender -> known.put(address, sender));
             }
         }
@@ -233,7 +253,7 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
                     return true;
                 }
             }
-            refuseFilteredMac(nic, group, link, known, call);
+            refuseFilteredMac(resource, group, link, known, call);
             call.progress().accept("none of " + known.size() + " known neighbours responded on " + definition.slot());
         }
         if (!awaitCarrier(ip, group, definition.slot(), call).carrier()) {
@@ -247,8 +267,13 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
      * of a second MAC address.
      */
     private void refuseFilteredMac(
-            String device, Namespace group, Ip.Link link, Map<InetAddress, InetAddress> known, Call call)
+            RaisedInterface resource, Namespace group, Ip.Link link, Map<InetAddress, InetAddress> known, Call call)
             throws HostException {
+        if (!link.kind().equals("macvlan")) {
+            return;
+        }
+        Nic wanted = ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance());
+        String device = wanted.device();
         Ip.Link nic = Nics.named(device, ip.links(host, call), link.name());
         try (Inquiry control = new Inquiry();
                 Inquiry retry = new Inquiry()) {
@@ -259,8 +284,8 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
                     && retry.run(Inquiry.Rhythm.PATIENT, a -> !a.isEmpty(), call)
                             .isEmpty()) {
                 throw new HostException(
-                        "neighbours respond to NIC " + device + " but not to the failover MAC " + link.mac()
-                                + ": allow a second MAC address on its switch port (VMware: forged transmits and MAC learning)");
+                        "neighbours respond to NIC " + device + " but not to the failover MAC " + link.mac() + ": "
+                                + secondMac.advice(resource.group(), link.name(), resource.appliance(), wanted));
             }
         }
     }

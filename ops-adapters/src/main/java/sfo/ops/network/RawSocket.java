@@ -15,6 +15,7 @@ import java.util.concurrent.Executors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.network.packet.Frames;
+import sfo.ops.network.packet.Libc;
 
 /** A packet or raw IP socket in a network namespace. One thread at a time sends or receives. */
 public final class RawSocket implements AutoCloseable {
@@ -177,6 +178,22 @@ public final class RawSocket implements AutoCloseable {
             if (fd >= 0) {
                 Libc.close(fd);
             }
+        }
+    }
+
+    /** Makes a device also receive the frames for {@code mac}, as a macvlan would, until this socket is closed. */
+    void receiveFor(int index, byte[] mac) throws HostException {
+        byte[] request = ByteBuffer.allocate(16)
+                .order(ByteOrder.nativeOrder())
+                .putInt(index)
+                .putShort(Libc.PACKET_MR_UNICAST)
+                .putShort((short) mac.length)
+                .put(mac)
+                .array();
+        try {
+            Libc.setsockopt(fd, Libc.SOL_PACKET, Libc.PACKET_ADD_MEMBERSHIP, request, request.length);
+        } catch (LastErrorException e) {
+            throw new HostException("cannot receive " + what + " for a second MAC address: " + Libc.words(e), e);
         }
     }
 

@@ -10,11 +10,17 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.network.packet.Addresses;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ClosedInterface;
 import sfo.protocol.plan.Resource.FreeAddress;
 
-/** Moves a whole NIC into the group's namespace, and later restores its name, MAC, addresses, settings and state. */
+/**
+ * Gives a whole NIC to a group, and later restores its name, MAC, addresses, settings and state.
+ *
+ * <p>Moving a NIC into a namespace takes its link down, and the switch port may then block for 30 s. So the NIC stays on
+ * the host and gets a macvlan if its port is known to pass a second MAC address. Otherwise it moves.
+ */
 final class SpareNic {
     private static final String ON_HOST = "host";
     private static final String SETTING = "setting ";
@@ -23,8 +29,10 @@ final class SpareNic {
     private final Namespace host;
     private final FreeAddressAdapter free;
     private final Nics nics;
+    private final SecondMac secondMac;
 
-    SpareNic(Ip ip, Namespace host, FreeAddressAdapter free) {
+    SpareNic(Ip ip, Namespace host, FreeAddressAdapter free, SecondMac secondMac) {
+        this.secondMac = secondMac;
         this.ip = ip;
         this.host = host;
         this.free = free;
@@ -66,9 +74,12 @@ final class SpareNic {
             free.apply(new FreeAddress(resource.group(), resource.definition(), resource.appliance()), call);
             ip.act(
                     host,
-                    List.of(
-                            "link set dev " + device + " down",
-                            "link set dev " + device + " netns " + group.argument() + " name " + slot),
+                    mayStay(resource, device, call)
+                            ? List.of("link add link " + device + " name " + slot + " netns " + group.argument()
+                                    + Ip.type("macvlan"))
+                            : List.of(
+                                    "link set dev " + device + " down",
+                                    "link set dev " + device + " netns " + group.argument() + " name " + slot),
                     call);
         } else if (!moved.get().name().equals(slot)) {
             ip.act(
@@ -88,6 +99,22 @@ final class SpareNic {
                 call);
     }
 
+    private boolean mayStay(ClosedInterface resource, String device, Call call) throws HostException {
+        FailoverInterface slot = resource.definition();
+        return SecondMac.applies(slot, ClosedInterfaceAdapter.nic(slot, resource.appliance()))
+                && secondMac.last(device) != SecondMac.Result.FILTERED
+                && secondMac.test(slot, Nics.named(device, ip.links(host, call), slot.slot()), call)
+                        == SecondMac.Result.PASSES;
+    }
+
+    /** The spare NIC below the interface, if it stayed on the host. It may have been renamed since. */
+    private Optional<Ip.Link> stayed(Ip.Link link, String device, Facts before, Call call) throws HostException {
+        return ip.links(host, call).stream()
+                .filter(nic -> link.isSubinterface() && nic.index() == link.parent())
+                .filter(nic -> nic.name().equals(device) || nic.mac().equals(before.get(ClosedInterfaceAdapter.MAC)))
+                .findFirst();
+    }
+
     void revert(ClosedInterface resource, String device, Facts before, Call call) throws HostException {
         if (!before.get(ClosedInterfaceAdapter.PLACE).equals(ON_HOST)) {
             // The NIC was not on the host before this step, so leave it in place and only restore its down state.
@@ -102,7 +129,11 @@ final class SpareNic {
         }
         Namespace group = Namespace.of(resource.group());
         Optional<Ip.Link> moved = inGroupHost(resource, device, call);
-        if (moved.isPresent()) {
+        Optional<Ip.Link> stayed = moved.isPresent() ? stayed(moved.get(), device, before, call) : Optional.empty();
+        if (stayed.isPresent()) {
+            ip.act(group, List.of("link del dev " + moved.orElseThrow().name()), call);
+            Routes.deleteRules(ip, group, resource.definition(), call);
+        } else if (moved.isPresent()) {
             String name = moved.get().name();
             List<String> lines = new ArrayList<>(List.of(
                     "link set dev " + name + " down",
@@ -112,7 +143,7 @@ final class SpareNic {
             ip.act(group, lines, call);
             Routes.deleteRules(ip, group, resource.definition(), call);
         }
-        backOnHost(resource, device, before, call);
+        backOnHost(resource, stayed.map(Ip.Link::name).orElse(device), before, call);
     }
 
     private void backOnHost(ClosedInterface resource, String device, Facts before, Call call) throws HostException {

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
@@ -30,6 +31,10 @@ final class Sysctls {
     static final Map<String, String> ANSWERS_NOBODY = Map.of("ipv4/arp_ignore", "8");
     static final Map<String, String> ANSWERS = Map.of("ipv4/arp_ignore", "1");
 
+    /** Keeps the host from answering or configuring itself on a NIC that has no address. */
+    static final Map<String, String> STANDING_BY =
+            Map.of("ipv4/arp_ignore", "1", "ipv4/rp_filter", "2", "ipv6/addr_gen_mode", "1", "ipv6/accept_ra", "0");
+
     private Sysctls() {}
 
     static Map<String, String> quiet(boolean v6) {
@@ -38,12 +43,13 @@ final class Sysctls {
         return all;
     }
 
-    /** The current values of the settings that {@code quiet} changes. */
+    /** The current values of the settings that the agent changes. */
     static Map<String, String> read(Namespace where, String device, Call call) throws HostException {
         return where.call(
                 () -> {
                     Map<String, String> found = new TreeMap<>();
-                    for (String key : quiet(true).keySet()) {
+                    for (String key : Stream.concat(quiet(true).keySet().stream(), STANDING_BY.keySet().stream())
+                            .toList()) {
                         Path file = file(device, key);
                         if (Files.exists(file)) {
                             found.put(

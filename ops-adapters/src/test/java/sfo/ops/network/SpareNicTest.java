@@ -11,7 +11,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.Adapter;
 import sfo.protocol.control.Views.NicView;
@@ -38,9 +37,13 @@ class SpareNicTest extends Sandbox {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"down", "up"})
-    void revertRestoresTheNicOnTheHost(String state) throws Exception {
-        ip(lan.a, "link set eth1 " + state);
+    @CsvSource({"down,true", "up,true", "down,false", "up,false"})
+    void revertRestoresTheNicOnTheHost(String state, boolean moves) throws Exception {
+        ClosedInterface closedStep = moves
+                ? new ClosedInterface(lan.groupA, TestNetwork.on("eth1,spare,no-mac-test"), "a")
+                : this.closedStep;
+        // The kernel attaches a queue at the first link-up, and removes it only when the NIC moves.
+        ip(lan.a, moves ? "" : "link set eth1 up", "link set eth1 " + state);
         String host = lan.dump("a");
         Facts before = closed.inspect(closedStep, call());
         TestNetwork.Capture capture = lan.capture("a", 1);

@@ -32,14 +32,18 @@ import sfo.ops.exec.Exec;
 import sfo.ops.network.packet.Frames;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Nic;
+import sfo.protocol.model.Reason;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Resource.ClosedInterface;
+import sfo.protocol.plan.Resource.FreeAddress;
 import sfo.protocol.plan.Resource.GroupHost;
 import sfo.protocol.plan.Resource.OpenInterface;
+import sfo.protocol.plan.Resource.RaisedInterface;
 
 /**
  * A switch, two appliances (eth0 in use, eth1 spare), a gateway and a client, each in a network namespace. Each
@@ -134,6 +138,59 @@ public final class TestNetwork {
         apply(appliance, new GroupHost(group));
         apply(appliance, new ClosedInterface(group, definition, appliance));
         apply(appliance, new OpenInterface(group, definition, appliance, List.of(connections)));
+    }
+
+    /** Runs the network steps of a takeover. */
+    void takeOver(String appliance, FailoverInterface definition, String... connections) throws HostException {
+        String group = sandbox.id + appliance;
+        apply(appliance, new GroupHost(group));
+        apply(appliance, new FreeAddress(group, definition, appliance));
+        apply(appliance, new ClosedInterface(group, definition, appliance));
+        apply(appliance, new RaisedInterface(group, definition, appliance));
+        apply(appliance, new OpenInterface(group, definition, appliance, List.of(connections)));
+    }
+
+    GroupDefinition group(String appliance, FailoverInterface definition) {
+        return new GroupDefinition(
+                sandbox.id + appliance, 1, "a", List.of("a", "b"), List.of(definition), List.of(), List.of());
+    }
+
+    /** The codes of the findings for an appliance's NIC. */
+    List<String> testNics(String appliance, FailoverInterface definition) throws HostException {
+        return network(appliance).testNics(group(appliance, definition), appliance, call()).stream()
+                .map(Reason::code)
+                .toList();
+    }
+
+    /** Makes the switch drop the frames that a NIC sends from, or would receive for, a MAC address other than its own. */
+    void filter(String appliance, int nic, boolean sent) throws HostException {
+        String own = new Ip(EXEC)
+                .link(Namespace.named(sandbox.id + appliance), "eth" + nic, call())
+                .orElseThrow()
+                .mac();
+        String port = "p" + nic + appliance;
+        Sandbox.run(
+                in(bridge),
+                "bridge",
+                "link",
+                "set",
+                "dev",
+                port,
+                "learning",
+                "off",
+                sent ? List.of("locked", "on") : List.of("flood", "off"));
+        ip(bridge, "link set dev " + port + " type bridge_slave fdb_flush");
+        Sandbox.run(in(bridge), "bridge", "fdb", "replace", own, "dev", port, "master", "static");
+    }
+
+    /** From now on, a port forwards 4 s after link-up. The kernel allows no shorter delay. */
+    void enableSpanningTree() {
+        ip(bridge, "link set br0 type bridge forward_delay 200 stp_state 1");
+    }
+
+    /** The usual interface on another NIC, written as for {@code --nic}. */
+    static FailoverInterface on(String nic) {
+        return usual().on(Map.of("a", Nic.parse(nic), "b", Nic.parse(nic)));
     }
 
     public List<LifeProbe.Finding> probeFromB(Optional<String> nic, String... addresses) throws HostException {

@@ -57,6 +57,8 @@ public enum Feature {
     CONTINUOUS_SHARES,
     /** The agent finishes an interrupted restore, and replicates manual snapshots. */
     SNAPSHOT_COMMANDS,
+    /** The agent stores and applies {@link Nic#ipvlan} and {@link Nic#noMacTest}. */
+    NIC_OPTIONS,
     /** The agent accepts a LUN that {@linkplain Lun#needsImportSupport has the number 0 or another server's serial}. */
     IMPORTED_LUNS;
 

@@ -391,6 +391,17 @@ public enum ReasonCode {
             "Check the gateway, the switch port and the VLAN",
             Weight.BLOCKS,
             Weight.WARNS),
+    MAC_FILTERED(
+            Area.HOST,
+            "A member's switch port or hypervisor drops a second MAC address",
+            "Allow it, or use an ipvlan; see [Virtual machines](../operate/network.md#virtual-machines-and-port-security)",
+            Weight.BLOCKS,
+            Weight.WARNS),
+    MAC_UNTESTED(
+            Area.HOST,
+            "No host answers on a member's NIC, so a second MAC address could not be tested",
+            "Check the switch port and the VLAN",
+            Weight.WARNS),
     MTU_DIFFERS(
             Area.HOST,
             "The members' NICs for a failover interface have different MTUs",
@@ -412,13 +423,15 @@ public enum ReasonCode {
     NIC_MISSING(
             Area.HOST,
             "The NIC for a failover interface does not exist",
-            "Restore the device named by `sfo group show`",
-            Weight.BLOCKS),
+            "Restore it, or name another with `sfo group set GROUP --nic MEMBER=DEVICE`",
+            Weight.BLOCKS,
+            Weight.WARNS),
     NIC_UNUSABLE(
             Area.HOST,
-            "The NIC is down, is a port of a bridge or bond, or is no longer spare",
+            "The NIC is down, is a port of a bridge or bond, is no longer spare, or cannot carry this kind of interface",
             "Bring it up, or name the bridge or bond with the command shown",
-            Weight.BLOCKS),
+            Weight.BLOCKS,
+            Weight.WARNS),
     CHANGES_NOT_DURABLE(
             Area.HOST,
             "A power cut can lose acknowledged changes: an earlier release started the servers, or the kernel NFS server exports a btrfs volume",

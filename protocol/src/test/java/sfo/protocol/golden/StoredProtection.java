@@ -15,6 +15,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Health;
 import sfo.protocol.model.LeaseExtension;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Nic;
 import sfo.protocol.model.OtherCopies;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.ServerSettings;
@@ -37,6 +38,15 @@ final class StoredProtection {
                 "group-event.defined.client-durability",
                 new GroupEvent.Defined(
                         1, Stored.GROUP.withServerSettings(settings.withDurability(Durability.CLIENT)), Stored.AT));
+        all.put(
+                "resource.closed-interface.nic-options",
+                new Resource.ClosedInterface(
+                        "g1",
+                        Stored.GROUP
+                                .interfaces()
+                                .get(0)
+                                .on(Map.of("a", Nic.parse("eth0,ipvlan"), "b", Nic.parse("eth1,spare,no-mac-test"))),
+                        "a"));
         all.put(
                 "group-event.defined.nfs3-locks",
                 new GroupEvent.Defined(1, Stored.GROUP.withServerSettings(settings.withNfs3Locks(true)), Stored.AT));

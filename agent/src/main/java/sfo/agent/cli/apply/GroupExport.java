@@ -21,7 +21,6 @@ import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
-import sfo.protocol.model.Nic;
 import sfo.protocol.model.Route;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
@@ -86,9 +85,7 @@ public final class GroupExport {
 
     static Map<String, String> nics(FailoverInterface slot) {
         Map<String, String> nics = new TreeMap<>();
-        slot.nics()
-                .forEach(
-                        (member, nic) -> nics.put(member, nic.device() + (nic.use() == Nic.Use.SPARE ? ",spare" : "")));
+        slot.nics().forEach((member, nic) -> nics.put(member, nic.text()));
         return nics;
     }
 

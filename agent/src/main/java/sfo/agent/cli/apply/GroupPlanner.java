@@ -22,6 +22,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.Nic;
 import sfo.protocol.model.Terms;
 
 /** Plans the creation of a group, or the changes of its voters and failover interfaces. */
@@ -49,7 +50,7 @@ record GroupPlanner(ApplyPlan plan, Section file) {
                     object.value("mac", mac).orElseGet(() -> mac.apply("auto")),
                     object.values("gateways", text -> Cidr.literal("gateway", text)),
                     object.values("routes", GroupDraft::route),
-                    object.entries("nics", GroupDraft::nic)));
+                    object.entries("nics", Nic::parse)));
             object.unknownKeys();
             if (!object.isFaulty()
                     && interfaces.get(interfaces.size() - 1).addresses().isEmpty()) {

@@ -31,13 +31,13 @@ public final class NewSite {
 
     @Option(
             names = "--nic",
-            paramLabel = "APPLIANCE=DEVICE[,spare]",
+            paramLabel = "APPLIANCE=DEVICE[,OPTION]",
             description = "A member's network device. Default: that of the member that it replaces.")
     Map<String, String> nics = new LinkedHashMap<>();
 
     @Option(
             names = "--fo1-nic",
-            paramLabel = "APPLIANCE=DEVICE[,spare]",
+            paramLabel = "APPLIANCE=DEVICE[,OPTION]",
             description = "The same for the second failover interface.")
     Map<String, String> secondNics = new LinkedHashMap<>();
 

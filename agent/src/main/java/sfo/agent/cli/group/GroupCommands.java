@@ -54,8 +54,8 @@ public final class GroupCommands extends CommandGroup {
             footer = {
                 "",
                 "Specify a NIC as APPLIANCE=DEVICE. The agent creates a macvlan on the device, and the host can"
-                        + " still use it. With \",spare\", the device itself moves into the group's network namespace and"
-                        + " must not be used for anything else.",
+                        + " still use it. With \",spare\", the device is reserved for the group. With \",ipvlan\", the interface uses the device's own MAC address,"
+                        + " for hypervisors that drop a second one. With \",no-mac-test\", the agent does not test for that.",
                 "",
                 "Examples:",
                 "  sfo group create",
@@ -165,6 +165,7 @@ public final class GroupCommands extends CommandGroup {
                 "Examples:",
                 "  sfo group set g1 --address 10.88.0.100/24 --gateway 10.88.0.254 --dry-run",
                 "  sfo group set g1 --nic a=bond0 --nic b=bond0",
+                "  sfo group set g1 --nic b=eth0,ipvlan",
                 "  sfo group set g1 --slot fo1 --no-gateway",
                 "  sfo group set g1 --lease 10 --witness w",
                 "  sfo group set g1 --lease off --no-witness w",

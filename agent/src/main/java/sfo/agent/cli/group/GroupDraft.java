@@ -242,20 +242,7 @@ public record GroupDraft(
         return nic;
     }
 
-    /** Parses {@code eth0} or {@code eth0,spare}. */
-    public static Nic nic(String text) {
-        int comma = text.indexOf(',');
-        if (comma < 0) {
-            return new Nic(text, Nic.Use.SHARED);
-        }
-        String use = text.substring(comma + 1).toLowerCase(Locale.ROOT);
-        if (!use.equals("spare") && !use.equals("shared")) {
-            throw new Invalid("NIC", text, "DEVICE, or DEVICE,spare");
-        }
-        return new Nic(text.substring(0, comma), Nic.Use.valueOf(use.toUpperCase(Locale.ROOT)));
-    }
-
-    /** Parses arguments of the form {@code APPLIANCE=DEVICE[,spare]}. */
+    /** Parses arguments of the form {@code APPLIANCE=DEVICE[,OPTION]}. */
     static Map<String, Nic> nics(List<String> texts) {
         Map<String, Nic> nics = new LinkedHashMap<>();
         for (String text : texts) {
@@ -263,7 +250,7 @@ public record GroupDraft(
             if (equals < 1) {
                 throw new Invalid("NIC", text, "APPLIANCE=DEVICE, such as a=eth0 or a=eth2,spare");
             }
-            if (nics.put(text.substring(0, equals), nic(text.substring(equals + 1))) != null) {
+            if (nics.put(text.substring(0, equals), Nic.parse(text.substring(equals + 1))) != null) {
                 throw new Invalid("NIC", text, "only one NIC per member for each failover interface");
             }
         }

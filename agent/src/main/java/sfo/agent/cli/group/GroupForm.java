@@ -22,7 +22,7 @@ final class GroupForm {
 
     @Option(
             names = "--nic",
-            paramLabel = "APPLIANCE=DEVICE[,spare]",
+            paramLabel = "APPLIANCE=DEVICE[,OPTION]",
             description =
                     "The network device for the failover interface on a member. Give this option once per member.")
     List<String> nics = new ArrayList<>();
@@ -85,7 +85,7 @@ final class GroupForm {
 
     @Option(
             names = "--fo1-nic",
-            paramLabel = "APPLIANCE=DEVICE[,spare]",
+            paramLabel = "APPLIANCE=DEVICE[,OPTION]",
             description =
                     "The network device for an optional second failover interface (fo1), in the same form as --nic.")
     List<String> nics1 = new ArrayList<>();

@@ -191,7 +191,7 @@ final class GroupWizard {
                         session.ask(
                                 "NIC of " + member + " for " + slot.name() + " (DEVICE, or DEVICE,spare)",
                                 suggestedNic(member, draft.surveys(), nics),
-                                text -> draft.nic(member, GroupDraft.nic(text))));
+                                text -> draft.nic(member, Nic.parse(text))));
             }
         }
         List<Cidr> addresses = addresses(slot);
@@ -217,7 +217,7 @@ final class GroupWizard {
             for (Views.NicView found : there) {
                 boolean fits = nic.use() == Nic.Use.SHARED || found.use().equals("free");
                 if (found.device().equals(nic.device()) && fits) {
-                    return nic.device() + (nic.use() == Nic.Use.SPARE ? ",spare" : "");
+                    return nic.text();
                 }
             }
         }

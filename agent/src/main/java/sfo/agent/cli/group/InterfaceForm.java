@@ -47,8 +47,9 @@ final class InterfaceForm {
 
     @Option(
             names = "--nic",
-            paramLabel = "APPLIANCE=DEVICE[,spare]",
-            description = "Change the network device on one member. Can be repeated.")
+            paramLabel = "APPLIANCE=DEVICE[,OPTION]",
+            description =
+                    "Change the network device on one member. OPTION is spare, ipvlan or no-mac-test. Can be repeated.")
     List<String> nics = new ArrayList<>();
 
     @Option(names = "--dry-run", description = "Check a change of address, gateway, route or NIC, but do not make it.")
@@ -140,7 +141,7 @@ final class InterfaceForm {
 
     private static String nic(FailoverInterface slot, String member) {
         Nic nic = slot.nics().get(member);
-        return nic == null ? "none" : nic.device() + (nic.use() == Nic.Use.SPARE ? ",spare" : "");
+        return nic == null ? "none" : nic.text();
     }
 
     private static <T> String list(List<T> values, Function<T, String> text) {

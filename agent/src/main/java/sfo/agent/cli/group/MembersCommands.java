@@ -26,7 +26,7 @@ public final class MembersCommands {
     public static final class NewMember {
         @Option(
                 names = "--nic",
-                paramLabel = "DEVICE[,spare]",
+                paramLabel = "DEVICE[,OPTION]",
                 description =
                         "The member's network device for the failover interface. Default: the device that the group"
                                 + " records for that member or its predecessor, otherwise that of the home appliance.")
@@ -35,7 +35,7 @@ public final class MembersCommands {
 
         @Option(
                 names = "--fo1-nic",
-                paramLabel = "DEVICE[,spare]",
+                paramLabel = "DEVICE[,OPTION]",
                 description = "The network device for the second failover interface, in the same form as --nic.")
         @Nullable
         String nic1;
@@ -43,10 +43,10 @@ public final class MembersCommands {
         public Map<String, Nic> nics() {
             Map<String, Nic> nics = new HashMap<>();
             if (nic != null) {
-                nics.put("fo0", GroupDraft.nic(nic));
+                nics.put("fo0", Nic.parse(nic));
             }
             if (nic1 != null) {
-                nics.put("fo1", GroupDraft.nic(nic1));
+                nics.put("fo1", Nic.parse(nic1));
             }
             return nics;
         }

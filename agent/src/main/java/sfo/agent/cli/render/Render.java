@@ -194,8 +194,7 @@ public final class Render {
 
     private static String nics(Map<String, Nic> nics) {
         List<String> texts = new ArrayList<>();
-        nics.forEach(
-                (member, nic) -> texts.add(member + "=" + nic.device() + (nic.use() == Nic.Use.SPARE ? ",spare" : "")));
+        nics.forEach((member, nic) -> texts.add(member + "=" + nic.text()));
         return String.join(", ", texts);
     }
 

@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import sfo.agent.rules.readiness.HostRules;
+import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.rules.readiness.ReadinessRules;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views.NicView;
@@ -88,7 +89,7 @@ public final class InterfaceRules {
      * The reasons to refuse the change.
      *
      * @param active the appliance that serves the group; if there is none, members need not respond
-     * @param surveys the surveys of the members that responded, with their findings for {@code after}
+     * @param surveys the surveys of the voters that responded, with the members' findings for {@code after}
      */
     public static List<Reason> against(
             GroupDefinition before,
@@ -120,10 +121,15 @@ public final class InterfaceRules {
                 }
                 if (otherNic || !was.gateways().equals(is.gateways())) {
                     survey.get().findings().stream()
-                            .filter(found -> ReasonCode.GATEWAY_SILENT.isOf(found) && found.weight() == Weight.BLOCKS)
+                            .filter(found -> (ReasonCode.GATEWAY_SILENT.isOf(found)
+                                            || (otherNic && found.resource().equals(slot)))
+                                    && found.weight() == Weight.BLOCKS)
                             .forEach(reasons::add);
                 }
             }
+        }
+        if (!ReasonCode.UPGRADE_NEEDED.isIn(reasons)) {
+            surveys.forEach(survey -> Prerequisites.toVote(after, survey).ifPresent(reasons::add));
         }
         return List.copyOf(reasons);
     }

@@ -134,7 +134,7 @@ public final class DrillRules {
     /** Lists the requirements of a failover that a drill cannot test. */
     public static List<String> untested(GroupDefinition group) {
         List<String> untested = new ArrayList<>(List.of(
-                "the failover interfaces, the network, fencing and the votes; to inspect these, run: sfo check "
+                "the failover interfaces, the gateways, fencing and the votes; to inspect these, run: sfo check "
                         + group.name(),
                 "the promotion of the replicas, and the content of files"));
         if (group.shares().stream().anyMatch(share -> share.protocol() == Share.Protocol.SMB && !share.guest())) {

@@ -32,7 +32,7 @@ public final class PassedChecks {
                 "VOLUME-",
                 "BACKING-",
                 "CHILD-"),
-        NETWORK("network", "NIC-", "MTU-", "PATH-MTU", "GATE", "TAKEN-HERE", "NOT-SERVED"),
+        NETWORK("network", "NIC-", "MAC-", "MTU-", "PATH-MTU", "GATE", "TAKEN-HERE", "NOT-SERVED"),
         TOOLS("tools", "ADAPTER-LACKS", "UPGRADE-NEEDED"),
         ACCOUNTS("accounts", "ACCOUNT"),
         SHARES("shares", "NOT-SERVED", "RESOURCE-OFFLINE", "SHARE-", "NFS-"),

@@ -162,6 +162,11 @@ public final class Prerequisites {
                         service.keepDeleted().isPresent() || service.secrets().isPresent())) {
             used.put(Feature.COPY_OPTIONS, "--keep-deleted and --secrets for a sync");
         }
+        if (group.interfaces().stream()
+                .flatMap(slot -> slot.nics().values().stream())
+                .anyMatch(nic -> nic.ipvlan() || nic.noMacTest())) {
+            used.put(Feature.NIC_OPTIONS, "the NIC options ipvlan and no-mac-test");
+        }
         group.drills().ifPresent(schedule -> used.put(Feature.DRILLS, "scheduled drills"));
         group.units().forEach(unit -> used.put(Feature.UNITS, "the systemd units of a group"));
         if (!group.serverSettings().withNfs3Locks(false).equals(ServerSettings.DEFAULT)) {

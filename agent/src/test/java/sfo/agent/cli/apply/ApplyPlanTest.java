@@ -32,7 +32,7 @@ class ApplyPlanTest {
     private static final String BARE = """
             group = g1
             members = [ a, b ]
-            interfaces = [ { addresses = [ "10.77.0.100/24", "fd00::64/64" ], nics { a = eth0, b = "eth1,spare" } } ]
+            interfaces = [ { addresses = [ "10.77.0.100/24", "fd00::64/64" ], nics { a = "eth0,ipvlan", b = "eth1,spare" } } ]
             """;
     private static final String FULL = BARE + """
             witnesses = [ w ], lease = 2, auto-failover = on

@@ -1,10 +1,14 @@
 package sfo.ops.network.packet;
 
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Mac;
 
 /** Arithmetic on addresses. */
 public final class Addresses {
@@ -48,6 +52,14 @@ public final class Addresses {
         return text.isBlank()
                 ? List.of()
                 : List.of(text.split(" ")).stream().map(Cidr::parse).toList();
+    }
+
+    /** A locally administered MAC address that depends only on {@code seed}. */
+    public static Mac localMac(String seed) {
+        String hash =
+                UUID.nameUUIDFromBytes(seed.getBytes(StandardCharsets.UTF_8)).toString();
+        return new Mac(
+                "02:" + HexFormat.ofDelimiter(":").formatHex(HexFormat.of().parseHex(hash, 26, 36)));
     }
 
     /** The link-local address that belongs to a MAC (RFC 4291, appendix A). */

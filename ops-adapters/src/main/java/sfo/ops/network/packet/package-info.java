@@ -1,4 +1,4 @@
-/** Addresses, frames and packets as bytes. Does no I/O. */
+/** Addresses, frames and packets as bytes, and the C functions that send them. */
 @NullMarked
 package sfo.ops.network.packet;
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import sfo.agent.failover.StartPreflight;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.operations.local.access.GroupAccess;
@@ -71,15 +72,20 @@ final class InterfaceChanges {
         GroupDefinition before = known.state().definition().orElseThrow();
         GroupDefinition after = InterfaceRules.changed(before, change);
         Optional<String> active = known.standing() == Standing.HOLDS ? Optional.of(access.self()) : Optional.empty();
-        return access.survey(after.members(), false, Optional.of(after)).thenCompose(surveys -> {
-            List<Reason> reasons = InterfaceRules.against(before, after, change.slot(), active, surveys);
-            return reasons.isEmpty() && active.isPresent()
-                    ? probe(before, InterfaceRules.slot(after, change.slot()))
-                            .thenCompose(found -> found.isEmpty()
-                                    ? restartObstacles(before, InterfaceRules.slot(after, change.slot()))
-                                    : completedFuture(found))
-                    : completedFuture(reasons);
-        });
+        return access.survey(after.members(), false, Optional.of(after))
+                .thenCombine(
+                        access.prerequisites.surveyReachable(after.witnesses()),
+                        (members, witnesses) -> Stream.concat(members.stream(), witnesses.stream())
+                                .toList())
+                .thenCompose(surveys -> {
+                    List<Reason> reasons = InterfaceRules.against(before, after, change.slot(), active, surveys);
+                    return reasons.isEmpty() && active.isPresent()
+                            ? probe(before, InterfaceRules.slot(after, change.slot()))
+                                    .thenCompose(found -> found.isEmpty()
+                                            ? restartObstacles(before, InterfaceRules.slot(after, change.slot()))
+                                            : completedFuture(found))
+                            : completedFuture(reasons);
+                });
     }
 
     /** Runs the duplicate-address check for the new addresses while the old ones are still served. */

@@ -1,0 +1,135 @@
+package sfo.ops.network;
+
+import java.net.InetAddress;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.network.packet.Addresses;
+import sfo.protocol.model.FailoverInterface;
+import sfo.protocol.model.Mac;
+import sfo.protocol.model.Nic;
+
+/**
+ * Tests whether a NIC's switch port passes a second MAC address in both directions.
+ *
+ * <p>A standby must not use the failover MAC, because the switch would send it the clients' traffic. Each NIC has one
+ * fixed test address instead, so port security counts at most one more. The probes claim no IP address of any host, and
+ * the test creates no device.
+ */
+final class SecondMac {
+    private static final Inquiry.Rhythm RHYTHM = new Inquiry.Rhythm(List.of(0, 50, 150, 300, 500), 700);
+    private static final String SETTINGS =
+            "allow a second MAC address on the port (Proxmox: turn off MAC filter in the VM's firewall options;"
+                    + " VMware standard switch: accept Promiscuous mode and Forged transmits;"
+                    + " VMware distributed switch: enable MAC learning and accept Forged transmits;"
+                    + " Hyper-V: enable MAC address spoofing)";
+
+    enum Result {
+        PASSES,
+        FILTERED,
+        UNKNOWN
+    }
+
+    private final Ip ip;
+    private final Namespace host;
+    private final SwitchPorts ports;
+    private final Needs needs;
+    /** The last conclusive result, by NIC. */
+    private final Map<String, Result> results = new ConcurrentHashMap<>();
+
+    SecondMac(Ip ip, Namespace host, SwitchPorts ports, Needs needs) {
+        this.ip = ip;
+        this.host = host;
+        this.ports = ports;
+        this.needs = needs;
+    }
+
+    /** Whether the interface needs a MAC address other than the NIC's, and the operator allows the test. */
+    static boolean applies(FailoverInterface slot, Nic nic) {
+        return !nic.ipvlan()
+                && !nic.noMacTest()
+                && (nic.use() == Nic.Use.SHARED || slot.mac().mac().isPresent());
+    }
+
+    Result last(String device) {
+        return results.getOrDefault(device, Result.UNKNOWN);
+    }
+
+    /** Tests the port now. If that is inconclusive, returns the last result. */
+    Result test(FailoverInterface slot, Ip.Link nic, Call call) throws HostException {
+        Result result = nic.carrier() ? probe(slot, nic, call) : Result.UNKNOWN;
+        if (result != Result.UNKNOWN) {
+            results.put(nic.name(), result);
+        }
+        return last(nic.name());
+    }
+
+    private Result probe(FailoverInterface slot, Ip.Link nic, Call call) throws HostException {
+        // Gateways come first, because a guest on a local bridge answers without passing the port.
+        Set<InetAddress> targets = answering(nic, slot.gateways(), call);
+        if (targets.isEmpty()) {
+            Set<InetAddress> others = ports.neighbours(slot, call);
+            slot.addresses().forEach(served -> others.add(served.address()));
+            targets = answering(nic, others, call);
+        }
+        if (targets.isEmpty()) {
+            return Result.UNKNOWN;
+        }
+        Result result = withSecondMac(nic, targets, call);
+        // The silence counts only if the same hosts still answer the NIC.
+        return result == Result.FILTERED && answering(nic, targets, call).isEmpty() ? Result.UNKNOWN : result;
+    }
+
+    /** Uses a failover interface that is up on the NIC, if there is one, so that the port sees no further address. */
+    private Result withSecondMac(Ip.Link nic, Set<InetAddress> targets, Call call) throws HostException {
+        Optional<Nics.Carried> serving = new Nics(ip, host)
+                .carried(call).stream()
+                        .filter(it -> it.isOn(nic)
+                                && it.link().up()
+                                && it.link().kind().equals("macvlan"))
+                        .findFirst();
+        try (Inquiry inquiry = new Inquiry()) {
+            if (serving.isPresent()) {
+                Ip.Link link = serving.get().link();
+                inquiry.roundTrip(serving.get().where(), link, new Mac(link.mac()), targets, call);
+            } else {
+                inquiry.roundTrip(host, nic, testAddress(nic), targets, call);
+            }
+            if (!inquiry.run(RHYTHM, a -> !a.isEmpty(), call).isEmpty()) {
+                return Result.PASSES;
+            }
+            // An expired lease keeps the probes from being sent.
+            return targets.stream().anyMatch(target -> inquiry.failure(target).isPresent())
+                    ? Result.UNKNOWN
+                    : Result.FILTERED;
+        }
+    }
+
+    private Set<InetAddress> answering(Ip.Link nic, Collection<InetAddress> targets, Call call) throws HostException {
+        try (Inquiry inquiry = new Inquiry()) {
+            inquiry.roundTrip(host, nic, new Mac(nic.mac()), targets, call);
+            return inquiry.run(Inquiry.Rhythm.SHORT, a -> !a.isEmpty(), call).keySet();
+        }
+    }
+
+    static Mac testAddress(Ip.Link nic) {
+        return Addresses.localMac("test " + nic.mac());
+    }
+
+    /** What to do about a port that drops a second MAC address. */
+    String advice(String group, String slot, String appliance, Nic nic) throws HostException {
+        return SETTINGS
+                + (needs.supports("ipvlan")
+                        ? ", or to use the NIC's own MAC address, "
+                                + (nic.use() == Nic.Use.SPARE
+                                        ? "have " + appliance + " bring it up at boot, and while it stands by, "
+                                        : "")
+                                + "run: " + nic.withIpvlan().command(group, slot, appliance)
+                        : "; an ipvlan would need none, but the kernel of " + appliance + " lacks CONFIG_IPVLAN");
+    }
+}

@@ -1,0 +1,81 @@
+package sfo.ops.network.packet;
+
+import com.sun.jna.LastErrorException;
+import com.sun.jna.Native;
+import com.sun.jna.NativeLong;
+import com.sun.jna.Pointer;
+
+/** Direct bindings to the system calls that the JDK lacks. A failed call throws with its errno. */
+public final class Libc {
+    public static final int AF_INET = 2;
+    public static final int AF_INET6 = 10;
+    public static final int AF_NETLINK = 16;
+    public static final int AF_PACKET = 17;
+    public static final int SOCK_RAW = 3;
+    public static final int SOCK_CLOEXEC = 0x80000;
+    public static final int IPPROTO_ICMP = 1;
+    public static final int IPPROTO_ICMPV6 = 58;
+    public static final int IPPROTO_RAW = 255;
+    public static final int MSG_DONTWAIT = 0x40;
+    public static final int SOL_SOCKET = 1;
+    public static final int SO_BINDTODEVICE = 25;
+    public static final int SO_ATTACH_FILTER = 26;
+    public static final int SOL_PACKET = 263;
+    public static final short PACKET_MR_UNICAST = 3;
+    public static final int PACKET_ADD_MEMBERSHIP = 1;
+    public static final short POLLIN = 1;
+    public static final int O_RDONLY_CLOEXEC = 0x80000;
+    public static final int CLONE_NEWNET = 0x40000000;
+
+    public static final int EAGAIN = 11;
+    public static final int EINTR = 4;
+    public static final int ENODEV = 19;
+    public static final int ENOBUFS = 105;
+
+    static {
+        Native.register(Libc.class, "c");
+    }
+
+    private Libc() {}
+
+    public static native int socket(int domain, int type, int protocol) throws LastErrorException;
+
+    public static native int bind(int fd, byte[] address, int length) throws LastErrorException;
+
+    public static native NativeLong sendto(int fd, byte[] data, NativeLong length, int flags, byte[] to, int toLength)
+            throws LastErrorException;
+
+    public static native NativeLong send(int fd, byte[] data, NativeLong length, int flags) throws LastErrorException;
+
+    public static native NativeLong recv(int fd, byte[] buffer, NativeLong length, int flags) throws LastErrorException;
+
+    public static native int setsockopt(int fd, int level, int option, byte[] value, int length)
+            throws LastErrorException;
+
+    public static native int setsockopt(int fd, int level, int option, Pointer value, int length)
+            throws LastErrorException;
+
+    public static native int poll(byte[] fds, NativeLong count, int millis) throws LastErrorException;
+
+    public static native int open(String path, int flags) throws LastErrorException;
+
+    public static native int close(int fd) throws LastErrorException;
+
+    public static native int setns(int fd, int kind) throws LastErrorException;
+
+    public static native int if_nametoindex(String name) throws LastErrorException;
+
+    /** A message for each errno that the agent expects. */
+    public static String words(LastErrorException e) {
+        return switch (e.getErrorCode()) {
+            case 1 -> "not permitted (EPERM): root or CAP_NET_ADMIN, CAP_NET_RAW and CAP_SYS_ADMIN are needed";
+            case 2 -> "no such file (ENOENT)";
+            case 19 -> "no such device (ENODEV)";
+            case 22 -> "invalid argument (EINVAL)";
+            case 100 -> "the interface is down (ENETDOWN)";
+            case 101 -> "network unreachable (ENETUNREACH)";
+            case 113 -> "no route to host (EHOSTUNREACH)";
+            default -> "errno " + e.getErrorCode();
+        };
+    }
+}
