@@ -120,18 +120,22 @@ final class Assessor {
                                     .map(d -> began)
                                     .filter(at -> LossTimes.areTrustworthy(
                                             seen.mirrors().values(), at, Instant.now())));
-                    reasons.addAll(ReadinessRules.assess(new ReadinessRules.Input(
+                    reasons.addAll(HostRules.withReplacements(
+                            ReadinessRules.assess(new ReadinessRules.Input(
+                                    seen.group(),
+                                    around.self(),
+                                    ask.from(),
+                                    seen.mirrors(),
+                                    ask.reported(),
+                                    lastSign.get().map(PeerResponse::at),
+                                    death,
+                                    seen.flaw(),
+                                    seen.nics().stream().map(NicView::device).toList(),
+                                    seen.lacks(),
+                                    seen.startedAtBoot())),
                             seen.group(),
                             around.self(),
-                            ask.from(),
-                            seen.mirrors(),
-                            ask.reported(),
-                            lastSign.get().map(PeerResponse::at),
-                            death,
-                            seen.flaw(),
-                            seen.devices(),
-                            seen.lacks(),
-                            seen.startedAtBoot())));
+                            seen.nics()));
                     reasons.addAll(seen.reasons());
                     return new Assessment(seen.group(), ask.from(), reasons, proof);
                 })
@@ -181,12 +185,12 @@ final class Assessor {
             GroupDefinition group,
             Optional<String> flaw,
             Map<String, Mirror.Found> found,
-            List<String> devices,
+            List<NicView> nics,
             List<String> startedAtBoot,
             List<String> lacks,
             List<Reason> reasons) {
         Inspection lacking(List<String> what) {
-            return new Inspection(group, flaw, found, devices, startedAtBoot, what, reasons);
+            return new Inspection(group, flaw, found, nics, startedAtBoot, what, reasons);
         }
 
         Inspection warning(List<Reason> ofAccounts) {
@@ -194,7 +198,7 @@ final class Assessor {
                     group,
                     flaw,
                     found,
-                    devices,
+                    nics,
                     startedAtBoot,
                     lacks,
                     Stream.concat(reasons.stream(), ofAccounts.stream()).toList());
@@ -250,7 +254,7 @@ final class Assessor {
             slot.addresses().forEach(a -> travels.add(a.host()));
         }
         List<NicView> nics = around.host().nics(Call.within(INSPECT_TIMEOUT));
-        List<String> devices = nics.stream().map(NicView::device).toList();
+
         List<Reason> taken = new ArrayList<>(ReadinessRules.addressesTaken(group, nics));
         taken.addAll(HostRules.nics(group, around.self(), nics));
         around.host()
@@ -263,8 +267,7 @@ final class Assessor {
         Optional<String> flaw = newest.inventory().isPresent() || (ask.justHandedOver() && newest.lacksGroup())
                 ? Optional.empty()
                 : Optional.of(newest.flaw());
-        return new Inspection(
-                group, flaw, found, devices, around.host().startedAtBoot(travels, pools), List.of(), taken);
+        return new Inspection(group, flaw, found, nics, around.host().startedAtBoot(travels, pools), List.of(), taken);
     }
 
     /** Inspects each volume's storage, and returns the results by volume name. */

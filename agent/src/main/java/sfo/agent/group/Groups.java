@@ -351,6 +351,9 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         CompletionStage<List<Reason>> findings = group.map(asked -> new HostFindings(around)
                         .of(
                                 asked,
+                                states.values().stream()
+                                        .flatMap(state -> state.definition().stream())
+                                        .toList(),
                                 Optional.ofNullable(holdings.get(asked.name()))
                                         .flatMap(Holding::definition)
                                         .isPresent()))

@@ -43,11 +43,13 @@ final class HostFindings {
     }
 
     /** @param served whether this appliance is the active one */
-    CompletionStage<List<Reason>> of(GroupDefinition group, boolean served) {
+    CompletionStage<List<Reason>> of(GroupDefinition group, List<GroupDefinition> known, boolean served) {
         Call call = Call.within(LIMIT);
         return Stream.<Callable<List<Reason>>>of(
                         this::certificates,
                         () -> around.host().probeNetwork(group, call),
+                        () -> around.host().probeNics(group, call),
+                        () -> HostRules.mixedKinds(group, known, around.self()),
                         () -> volumes(group, call),
                         () -> around.host().probeDisks(group, served),
                         () -> users(group, call),

@@ -48,6 +48,18 @@ public final class Operator {
         assertThat(reply.codes()).as("%s", reply).contains(code);
         return reply;
     }
+    /** Runs the command with which the remedy of a finding ends. It must succeed. */
+    public Reply follow(Reply reply, String code) {
+        String remedy = reply.json().findParents("code").stream()
+                .filter(reason -> reason.path("code").asText().equals(code))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("no " + code + " in " + reply))
+                .path("mend")
+                .asText();
+        assertThat(remedy).contains("run: sfo ");
+        return must(remedy.replaceFirst(".*run: sfo ", ""), "-y");
+    }
+
     /** Runs a command that may end in any way except with a rollback. */
     public Reply run(String command, String... arguments) {
         return require(

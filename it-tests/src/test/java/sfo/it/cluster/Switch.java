@@ -56,6 +56,17 @@ public final class Switch implements Network, Shell {
     public void drop(Node node, String from, String to) {
         add(node, dropping(from, to));
     }
+    /** Drops what an appliance sends to the clients' network from any MAC address but its NIC's, until it is healed. */
+    public void filterMacs(Node node) {
+        add(
+                node,
+                "chain macs { type filter hook prerouting priority 0; iifname %s ether saddr != %s drop; }%n"
+                        .formatted(
+                                front(node),
+                                node.sh("ip -br link show eth0 | awk '{print $3}'")
+                                        .strip()));
+    }
+
     /** Isolates an appliance as soon as it has sent a frame that matches an nft expression, before anyone can answer. */
     public void isolateAfter(Node node, String frame) {
         // All frames have the mark 0, so adding that mark to the set drops all further frames.

@@ -10,6 +10,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import sfo.it.cluster.Scenario;
+import sfo.it.harness.Reply;
 import sfo.testing.LongTest;
 
 /** Ordinary changes to NICs, firewalls and switches are reported or repaired. */
@@ -40,15 +41,15 @@ class NetworkFaultsIT extends Scenario {
                 ip addr add 10.77.0.12/24 dev vmbr0
                 ip addr del 10.77.0.12/24 dev eth0
                 """);
-        assertThat(b.sfo.refused("NIC-UNUSABLE", "check demo").out()).contains("--nic vmbr0");
+        assertThat(b.sfo.refused("NIC-UNUSABLE", "check demo").out()).contains("group set demo --nic b=vmbr0");
         a.sfo.awaitCheck(check -> check.codes().contains("NIC-UNUSABLE"));
         assertThat(a.sfo.run(CREATE_OTHER).out()).contains("port of vmbr0");
 
         writeLetter(a, "data");
         a.cutPower();
-        b.sfo.refused("NIC-UNUSABLE", "failover demo");
+        Reply refusal = b.sfo.refused("NIC-UNUSABLE", "failover demo");
         b.sfo.await("a is unreachable", status -> status.membersUp() == 1);
-        b.sfo.must("group replace demo b b --nic vmbr0 -y");
+        b.sfo.follow(refusal, "NIC-UNUSABLE");
         b.sfo.must("failover demo --accept-loss");
         assertLetterServed(cluster);
     }

@@ -17,7 +17,9 @@ import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.agent.rules.readiness.SpareRules;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.control.Views.SurveyView;
+import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
@@ -53,6 +55,12 @@ public final class SurveyRules {
                                 reasons.add(own ? reason : SpareRules.weighed(group, survey.appliance(), reason)));
             } else {
                 survey.findings().forEach(reason -> reasons.add(notBlocking(reason)));
+                // A spare NIC that is in use may have left the host.
+                List<FailoverInterface> shared = group.interfaces().stream()
+                        .filter(slot -> Stream.ofNullable(slot.nics().get(survey.appliance()))
+                                .anyMatch(nic -> nic.use() == Nic.Use.SHARED))
+                        .toList();
+                ofNics(group.withInterfaces(shared), survey).forEach(reason -> reasons.add(notBlocking(reason)));
             }
         }
         // A standby can take over without an answer from its peers, one of which may have just failed.
@@ -94,11 +102,19 @@ public final class SurveyRules {
     }
 
     private static List<Reason> ofSuccessor(GroupDefinition group, SurveyView survey) {
+        return Stream.concat(ofNics(group, survey).stream(), survey.findings().stream())
+                .toList();
+    }
+
+    private static List<Reason> ofNics(GroupDefinition group, SurveyView survey) {
         List<String> devices = survey.nics().stream().map(NicView::device).toList();
         return Stream.of(
-                        ReadinessRules.missingNics(group, survey.appliance(), devices),
-                        HostRules.nics(group, survey.appliance(), survey.nics()),
-                        survey.findings())
+                        HostRules.withReplacements(
+                                ReadinessRules.missingNics(group, survey.appliance(), devices),
+                                group,
+                                survey.appliance(),
+                                survey.nics()),
+                        HostRules.nics(group, survey.appliance(), survey.nics()))
                 .flatMap(List::stream)
                 .toList();
     }

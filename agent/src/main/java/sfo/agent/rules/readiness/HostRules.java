@@ -8,8 +8,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.control.Views.SurveyView;
+import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Nic;
@@ -26,20 +28,19 @@ public final class HostRules {
     public static List<Reason> nics(GroupDefinition group, String appliance, List<NicView> nics) {
         return group.interfaces().stream()
                 .flatMap(slot ->
-                        nicOf(slot, appliance, nics).flatMap(nic -> fault(group, slot, appliance, nic)).stream())
+                        nicOf(slot, appliance, nics).flatMap(nic -> fault(group, slot, appliance, nic, nics)).stream())
                 .toList();
     }
 
     private static Optional<Reason> fault(
-            GroupDefinition group, FailoverInterface slot, String appliance, NicView nic) {
+            GroupDefinition group, FailoverInterface slot, String appliance, NicView nic, List<NicView> nics) {
         String subject = "NIC " + nic.device() + " of " + appliance;
-        boolean spare = Objects.requireNonNull(slot.nics().get(appliance)).use() == Nic.Use.SPARE;
+        Nic wanted = Objects.requireNonNull(slot.nics().get(appliance));
+        boolean spare = wanted.use() == Nic.Use.SPARE;
         if (!nic.portOf().isEmpty()) {
-            String option = (slot.slot().equals("fo0") ? " --nic " : " --fo1-nic ") + nic.portOf();
             return unusable(
                     subject + " is a port of " + nic.portOf() + " and cannot carry " + slot.slot(),
-                    "to use " + nic.portOf() + " instead, run: sfo group replace " + group.name() + " " + appliance
-                            + " " + appliance + option);
+                    replacement(group, slot, appliance, nics));
         }
         if (spare && !nic.use().equals("free")) {
             return unusable(
@@ -51,6 +52,74 @@ public final class HostRules {
                         subject + " is down or has no carrier",
                         "check its cable; on " + appliance + ", run: ip link set " + nic.device() + " up")
                 : Optional.empty();
+    }
+
+    /** Gives each finding of a missing NIC the command that names its likely successor. */
+    public static List<Reason> withReplacements(
+            List<Reason> reasons, GroupDefinition group, String appliance, List<NicView> nics) {
+        return reasons.stream()
+                .map(reason -> group.interfaces().stream()
+                        .filter(slot -> ReasonCode.NIC_MISSING.isOf(reason)
+                                && slot.slot().equals(reason.resource()))
+                        .findFirst()
+                        .map(slot -> reason.withRemedy(replacement(group, slot, appliance, nics)))
+                        .orElse(reason))
+                .toList();
+    }
+
+    /** The advice for a NIC that is missing, or has become a port. */
+    static String replacement(GroupDefinition group, FailoverInterface slot, String appliance, List<NicView> nics) {
+        Nic was = slot.nics().getOrDefault(appliance, new Nic("DEVICE", Nic.Use.SHARED));
+        Optional<String> master = nicOf(slot, appliance, nics).map(port -> topmost(port.portOf(), nics));
+        List<String> fitting = nics.stream()
+                .filter(nic -> nic.portOf().isEmpty()
+                        && (was.use() == Nic.Use.SPARE ? nic.use().equals("free") : isInNetwork(nic, slot)))
+                .map(NicView::device)
+                .toList();
+        Nic next = new Nic(
+                master.orElse(fitting.size() == 1 ? fitting.get(0) : "DEVICE"),
+                master.isPresent() ? Nic.Use.SHARED : was.use(),
+                was.ipvlan(),
+                was.noMacTest());
+        return "to use " + next.device() + " instead, run: " + next.command(group.name(), slot.slot(), appliance);
+    }
+
+    /** A bond can itself be a port of a bridge. */
+    private static String topmost(String device, List<NicView> nics) {
+        return nics.stream()
+                .filter(nic -> nic.device().equals(device) && !nic.portOf().isEmpty())
+                .findFirst()
+                .map(port -> topmost(port.portOf(), nics))
+                .orElse(device);
+    }
+
+    private static boolean isInNetwork(NicView nic, FailoverInterface slot) {
+        return nic.addresses().stream()
+                .filter(own -> own.contains("/"))
+                .map(Cidr::parse)
+                .anyMatch(own ->
+                        slot.addresses().stream().anyMatch(address -> own.contains(address) || address.contains(own)));
+    }
+
+    /** Linux cannot put macvlans and ipvlans on one NIC, so the second of two such interfaces would fail to start. */
+    public static List<Reason> mixedKinds(GroupDefinition group, List<GroupDefinition> known, String appliance) {
+        List<GroupDefinition> all = Stream.concat(
+                        Stream.of(group),
+                        known.stream().filter(other -> !other.name().equals(group.name())))
+                .toList();
+        List<Nic> used = all.stream()
+                .flatMap(each -> each.interfaces().stream())
+                .flatMap(slot -> Stream.ofNullable(slot.nics().get(appliance)))
+                .toList();
+        return group.interfaces().stream()
+                .flatMap(slot -> Stream.ofNullable(slot.nics().get(appliance))
+                        .filter(nic -> !nic.ipvlan() && used.contains(nic.withIpvlan()))
+                        .map(nic -> ReasonCode.NIC_UNUSABLE.blocks(
+                                "NIC " + nic.device() + " of " + appliance
+                                        + " is to carry an ipvlan of another interface, and cannot also carry a macvlan for "
+                                        + slot.slot(),
+                                "run: " + nic.withIpvlan().command(group.name(), slot.slot(), appliance))))
+                .toList();
     }
 
     private static Optional<Reason> unusable(String text, String remedy) {

@@ -80,12 +80,14 @@ public final class ReadinessRules {
         for (FailoverInterface slot : group.interfaces()) {
             Nic nic = slot.nics().get(appliance);
             if (nic == null || !devices.contains(nic.device())) {
-                reasons.add(ReasonCode.NIC_MISSING.blocks(
-                        "interface " + slot.slot() + " requires NIC "
-                                + (nic == null ? "(none specified)" : nic.device())
-                                + " of " + appliance + ", which does not exist; available NICs: "
-                                + String.join(", ", devices),
-                        "to see the configured NICs, run: sfo group show " + group.name()));
+                reasons.add(ReasonCode.NIC_MISSING
+                        .blocks(
+                                "interface " + slot.slot() + " requires NIC "
+                                        + (nic == null ? "(none specified)" : nic.device())
+                                        + " of " + appliance + ", which does not exist; available NICs: "
+                                        + String.join(", ", devices),
+                                HostRules.replacement(group, slot, appliance, List.of()))
+                        .about(slot.slot()));
             }
         }
         return reasons;

@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.readiness.HostRules;
 import sfo.protocol.control.Requests.InterfaceChange;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.control.Views.SurveyView;
@@ -16,6 +19,7 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
@@ -82,6 +86,44 @@ class InterfaceRulesTest {
                 .containsExactly("UPGRADE-NEEDED");
         assertThat(codes(READDRESS, Optional.of("a"), a)).containsExactly("MEMBER-SILENT");
         assertThat(codes(READDRESS, Optional.empty(), a)).as("during an outage").isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"eth0,ipvlan", "eth0,no-mac-test", "eth2,spare,no-mac-test"})
+    void nicOptionsNeedEveryVoterUpgraded(String text) {
+        assertThat(Nic.parse(text).text()).isEqualTo(text);
+        InterfaceChange change = change(Map.of("b", Nic.parse(text)));
+        List<String> older = Feature.supported().stream()
+                .filter(name -> !name.equals("NIC_OPTIONS"))
+                .toList();
+        SurveyView a = survey("a", Feature.supported());
+        assertThat(codes(change)).isEmpty();
+        assertThat(codes(change, Optional.of("a"), a, survey("b", older))).containsExactly("UPGRADE-NEEDED");
+        assertThat(codes(change, Optional.of("a"), a, survey("b", Feature.supported()), survey("w", older)))
+                .containsExactly("UPGRADE-NEEDED");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"eth0,", ",ipvlan", "eth0,spare,ipvlan", "eth0,ipvaln"})
+    void badNicOptionsAreInvalid(String text) {
+        assertThatThrownBy(() -> Nic.parse(text)).isInstanceOf(Invalid.class);
+    }
+
+    @Test
+    void adviceNamesTheTopmostDeviceAndKeepsSlotAndKind() {
+        FailoverInterface second = Sample.slot("fo1", "10.77.0.101/24").on(Map.of("b", Nic.parse("eth0,ipvlan")));
+        List<NicView> nics = List.of(
+                new NicView("eth0", "", true, List.of(), "a port", 1500, "bond0"),
+                new NicView("bond0", "", true, List.of(), "a port", 1500, "vmbr0"));
+        assertThat(HostRules.nics(GROUP.withInterfaces(List.of(second)), "b", nics)
+                        .get(0)
+                        .mend())
+                .endsWith("sfo group set files --nic b=vmbr0,ipvlan --slot fo1");
+
+        GroupDefinition mixed = GROUP.withInterfaces(List.of(GROUP.interfaces().get(0), second));
+        assertThat(HostRules.mixedKinds(mixed, List.of(GROUP), "a")).isEmpty();
+        assertThat(HostRules.mixedKinds(mixed, List.of(GROUP), "b").get(0).mend())
+                .endsWith("sfo group set files --nic b=eth0,ipvlan");
     }
 
     @Test

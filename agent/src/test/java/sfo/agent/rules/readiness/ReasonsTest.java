@@ -70,7 +70,7 @@ class ReasonsTest {
                                 "fo0",
                                 "eth0 of b",
                                 "eth7, eth8",
-                                "sfo group show files"));
+                                "sfo group set files --nic b="));
         assertThat(ReadinessRules.assess(new ReadinessRules.Input(
                         GROUP,
                         "c",
