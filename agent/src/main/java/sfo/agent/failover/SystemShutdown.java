@@ -38,7 +38,7 @@ final class SystemShutdown {
 
     /** Blocks until every group is stopped. Does nothing if only the agent is stopping. */
     void run(StepRunner runner) {
-        if (sagas.isEmpty() || !isShuttingDown(runner)) {
+        if (!isShuttingDown(runner)) {
             return;
         }
         begun = true;
@@ -47,6 +47,7 @@ final class SystemShutdown {
                                 .toCompletableFuture())
                         .toArray(CompletableFuture<?>[]::new))
                 .join();
+        runner.host().finishShutdown();
     }
 
     private static boolean isShuttingDown(StepRunner runner) {

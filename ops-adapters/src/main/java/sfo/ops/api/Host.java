@@ -28,6 +28,9 @@ public interface Host {
         return Optional.empty();
     }
 
+    /** Called last at a system shutdown, on a standby too. Failures are only logged. */
+    default void finishShutdown() {}
+
     /** Whether the operating system is shutting down or rebooting. */
     default boolean isShuttingDown(Call call) throws HostException {
         return false;

@@ -255,6 +255,7 @@ public final class LinuxHost implements Host, AutoCloseable {
         families.put("auto-service", List.of(services.adapter()));
         fences = new FenceAgents(exec, settings.peers());
         found = new StorageScanner(exec, ownMirror.records());
+        ShutdownUnit.install(exec, settings.run(), MOUNTS);
     }
 
     /**
@@ -281,6 +282,11 @@ public final class LinuxHost implements Host, AutoCloseable {
                         adapter -> faults.isPresent() ? faults.get().around(adapter) : adapter)
                 .<Adapter<? extends Resource>>map(volumeSnapshots::around)
                 .toList();
+    }
+
+    @Override
+    public void finishShutdown() {
+        drbd.sealDisks();
     }
 
     @Override

@@ -337,7 +337,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 if (!told.test(record.get())
                         && record.equals(side.looked)
                         && !isOverdue(side, record.get().volume())) {
-                    if (record.get().sync() == Sync.REPLICATING) {
+                    if (DrbdStates.isFollowing(record.get())) {
                         side.file.alive(RecordStamps.now());
                     }
                     return;
@@ -625,6 +625,14 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     }
 
     @Override
+    public void shutDown(String group, Volume volume, Call call) throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            DrbdPrimary.shutDown(side, volume, call);
+        }
+    }
+
+    @Override
     public void holdUntilReleased(String group, Volume volume, boolean hold) {
         DrbdVolume side = side(group, volume.name());
         synchronized (side) {
@@ -716,5 +724,27 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             }
         });
         watcher.shutdown();
+    }
+
+    /** Call at a system shutdown, after the primaries have been shut down. See {@link DrbdProtection#seal}. */
+    public void sealDisks() {
+        sides.values().forEach(DrbdMirror::seal);
+    }
+
+    private static void seal(DrbdVolume side) {
+        try {
+            Optional<MirrorRecord> record = side.file.record();
+            if (record.isPresent()) {
+                synchronized (side) {
+                    side.protection.seal(record.get().volume(), Call.within(Duration.ofSeconds(30)));
+                }
+            }
+        } catch (HostException e) {
+            LOG.warn(
+                    "The disk of {}/{} will be verified after the boot: {}",
+                    side.file.group,
+                    side.file.volume,
+                    e.getMessage());
+        }
     }
 }

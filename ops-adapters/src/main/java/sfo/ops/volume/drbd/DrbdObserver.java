@@ -122,7 +122,7 @@ record DrbdObserver(DrbdVolume side) {
     }
 
     private void record(MirrorRecord record, MirrorState is, Call call) throws HostException {
-        if (is.sync() == Sync.REPLICATING) {
+        if (is.sync() == Sync.REPLICATING || (is.role() == Role.SECONDARY && is.sync() == Sync.CLEAN)) {
             side.file.alive(RecordStamps.now());
         }
         boolean holdsVolume = is.sync() == Sync.REPLICATING || (is.role() == Role.PRIMARY && is.sync() != Sync.FAILED);

@@ -201,4 +201,21 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
                 ? next.was(Role.IDLE, Sync.LOST, side.file.lastAlive(record), record.boot())
                 : next.as(Role.IDLE, Sync.SOLO, record.since());
     }
+
+    /**
+     * Demotes an unmounted resource, so that DRBD does not take the shutdown for a crash and copy its activity log's extents
+     * again. The record keeps its role. A complete replica stays connected, because the standby trusts it only if the link
+     * ends together with this appliance (ADR 0006). Otherwise the resource is stopped, which stores its bitmap.
+     */
+    static void shutDown(DrbdVolume side, Volume volume, Call call) throws HostException {
+        Optional<DrbdStatus> now = side.status(volume, call).filter(DrbdStatus::isPrimary);
+        if (now.isEmpty()) {
+            return;
+        }
+        new DrbdObserver(side).examine(call);
+        if (now.get().frozen() && volume.managedDrbd().isPresent()) {
+            side.hold.thawUnused(volume, now.get(), call);
+        }
+        side.admin(volume, call, now.get().peerHasEveryWrite() ? "secondary" : "down");
+    }
 }

@@ -18,7 +18,8 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 
 /**
- * Guards against writes to the disk while a managed resource is down, which DRBD cannot track. Such a disk is verified
+ * Guards against writes to the disk while a managed resource is down, which DRBD cannot track. Unless its stamp
+ * from an orderly shutdown matches, such a disk is verified
  * online once it is mirrored again. The primary then reconnects to copy any difference, as after a scrub. Call with the
  * monitor of the {@link DrbdVolume} held.
  */
@@ -36,6 +37,11 @@ final class DrbdProtection {
     private final ChangeDetector changes;
     private Phase phase = Phase.WAITING;
     private boolean newMetadata;
+
+    /** Whether the resource has been up since the disk was last inspected. */
+    private boolean wasUp;
+
+    private boolean sealed;
     private long retryAt = System.nanoTime();
 
     DrbdProtection(Exec exec, DrbdVolume side) {
@@ -68,17 +74,34 @@ final class DrbdProtection {
                         .isEmpty()) {
             return;
         }
+        wasUp = false;
         side.disk.requireSame(volume, call);
         phase = Phase.WAITING;
         try {
             side.addLayer(volume, call);
         } finally {
-            changes.inspect(disk.get(), call); // The layer cannot be created on a mounted disk.
+            changes.inspectLeniently(disk.get(), call); // The layer cannot be created on a mounted disk.
         }
-        changes.unseal();
+        if (changes.trust() != Trust.UNCHANGED) {
+            changes.unseal();
+        }
     }
 
-    void beforeNewMetadata() throws HostException {
+    /** Stamps the disk at a system shutdown. If the stamp matches after the boot, the disk needs no verification. */
+    void seal(Volume volume, Call call) throws HostException {
+        Optional<Path> disk = side.backing(volume);
+        if (disk.isPresent()
+                && wasUp
+                && side.status(volume, call)
+                        .filter(now -> now.isPrimary() || now.isDetached())
+                        .isEmpty()) {
+            sealed = true;
+            changes.seal(disk.get(), call);
+        }
+    }
+
+    /** Call before DRBD or the agent writes to the disk of a stopped resource. */
+    void beforeWrites() throws HostException {
         changes.unseal();
     }
 
@@ -99,6 +122,10 @@ final class DrbdProtection {
 
     /** Starts and monitors the verification. Returns true if it started one, in which case {@code now} is outdated. */
     boolean follow(Volume volume, DrbdStatus now, Call call) throws HostException {
+        if (sealed) {
+            return false;
+        }
+        wasUp = true;
         newMetadata = false;
         changes.unseal();
         if (changes.trust() == Trust.UNCHANGED) {

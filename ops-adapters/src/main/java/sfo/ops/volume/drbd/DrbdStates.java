@@ -130,7 +130,12 @@ final class DrbdStates {
     }
 
     private static Sync lost(MirrorRecord record) {
-        return record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
+        return isFollowing(record) ? Sync.LOST : record.sync();
+    }
+
+    /** Whether the record describes a working link. That includes the link to a primary that was demoted for its shutdown. */
+    static boolean isFollowing(MirrorRecord record) {
+        return record.sync() == Sync.REPLICATING || (record.role() == Role.SECONDARY && record.sync() == Sync.CLEAN);
     }
 
     private static String disk(MirrorRecord record, DrbdStatus now) {

@@ -296,7 +296,7 @@ final class DrbdVolume {
         }
         hold.onDown();
         publish(volume);
-        protection.beforeNewMetadata();
+        protection.beforeWrites();
         admin(volume, call, "create-md", "--force");
         errors.forget();
         protection.onNewMetadata();
@@ -322,8 +322,11 @@ final class DrbdVolume {
         Optional<DrbdStatus> now = status(volume, call);
         if (now.isEmpty()) {
             protection.whileDown(volume, call);
-            if (backing(volume).isPresent() && older(volume).isRestoring()) {
-                older(volume).restore(call);
+            if (backing(volume).isPresent()) {
+                protection.beforeWrites();
+                if (older(volume).isRestoring()) {
+                    older(volume).restore(call);
+                }
             }
             start(volume, call);
             now = status(volume, call);

@@ -7,6 +7,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -76,13 +77,24 @@ public final class ChangeDetector {
     public void inspect(Path backing, Call call) throws HostException {
         GuardProcess.waitWhile(this::isWatching, call.atMost(STAMPING));
         watcher.stop();
-        Trust found = Trust.UNVERIFIED;
+        lowerTo(compare(backing, Stamp::since, call));
+    }
+
+    /**
+     * Like {@link #inspect}, for a mirror that may have written after the stamp was taken. A mismatch then proves nothing, and
+     * only a write since the boot counts as a change.
+     */
+    public void inspectLeniently(Path backing, Call call) throws HostException {
+        lowerTo(compare(backing, Stamp::sinceLeniently, call));
+    }
+
+    private Trust compare(Path backing, BiFunction<Stamp, String, Trust> rule, Call call) {
         try {
-            found = Stamp.parse(takeStamp(backing, call)).orElseThrow().since(read(stampFile));
+            return rule.apply(Stamp.parse(takeStamp(backing, call)).orElseThrow(), read(stampFile));
         } catch (HostException e) {
             LOG.warn("Cannot check {} for changes, so it will be compared: {}", backing, e.getMessage());
+            return Trust.UNVERIFIED;
         }
-        lowerTo(found);
     }
 
     /** Stores a stamp. The mirror must not write again before {@link #unseal}. */

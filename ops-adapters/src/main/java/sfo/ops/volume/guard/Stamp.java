@@ -33,8 +33,7 @@ record Stamp(String boot, boolean device, String id, long bytes, long writes, St
 
     /** @param stored the last stamp; only the boot ID if the mirror was still writing; empty if nothing is stored */
     Trust since(String stored) {
-        boolean rebooted = BOOT.matcher(stored).lookingAt() && !stored.startsWith(boot);
-        if (device && rebooted && writes > 0) {
+        if (wasWrittenSinceBoot(stored)) {
             return Trust.CHANGED;
         }
         return parse(stored).map(this::since).orElse(Trust.UNVERIFIED);
@@ -55,5 +54,15 @@ record Stamp(String boot, boolean device, String id, long bytes, long writes, St
         }
         // Copying or extending a file sets its modification time too.
         return id.equals(last.id) && bytes <= last.bytes ? Trust.CHANGED : Trust.UNVERIFIED;
+    }
+
+    /** See {@link ChangeDetector#inspectLeniently}. */
+    Trust sinceLeniently(String stored) {
+        Trust trust = since(stored);
+        return trust == Trust.CHANGED && !wasWrittenSinceBoot(stored) ? Trust.UNVERIFIED : trust;
+    }
+
+    private boolean wasWrittenSinceBoot(String stored) {
+        return device && BOOT.matcher(stored).lookingAt() && !stored.startsWith(boot) && writes > 0;
     }
 }
