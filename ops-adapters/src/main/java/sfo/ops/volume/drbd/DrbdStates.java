@@ -100,14 +100,7 @@ final class DrbdStates {
         switch (now.disk()) {
             case "UpToDate", "Consistent" -> {}
             case "Inconsistent" -> {
-                return record.state(
-                        Role.SECONDARY,
-                        Sync.INCONSISTENT,
-                        now.outOfSync(),
-                        now.isConnected()
-                                ? "DRBD: " + now.replication()
-                                : "the resync was interrupted and resumes when the primary is back; to reconnect, run: drbdadm connect "
-                                        + resource);
+                return record.state(Role.SECONDARY, Sync.INCONSISTENT, now.outOfSync(), inconsistent(record, now));
             }
             case "Outdated" -> {
                 return record.state(
@@ -127,6 +120,19 @@ final class DrbdStates {
             return record.state(Role.SECONDARY, Sync.FAILED, 0, standAlone(resource, diverged));
         }
         return record.state(record.role(), lost(record), 0, "DRBD: " + now.connection());
+    }
+
+    private static String inconsistent(MirrorRecord record, DrbdStatus now) {
+        if (now.isConnected()) {
+            return "DRBD: " + now.replication();
+        }
+        if (record.volume().managedDrbd().isEmpty()) {
+            return "the resync is incomplete and continues when the primary connects; to reconnect, run: drbdadm connect "
+                    + DrbdVolume.resource(record.volume());
+        }
+        return record.claim().isNone() || now.outOfSync() >= now.bytes()
+                ? "waiting for the primary to start the full synchronization"
+                : "the resync was interrupted and resumes when the primary is back";
     }
 
     private static Sync lost(MirrorRecord record) {
