@@ -93,6 +93,29 @@ public final class MembersCommands {
         }
     }
 
+    /** A change that sets up a member. */
+    private abstract static class Join extends Change {
+        @Mixin
+        NewMember form = new NewMember();
+
+        @Option(
+                names = "--backing",
+                paramLabel = "VOLUME=PATH",
+                description = "The backing device or file for a volume's replica on the new member. Required for"
+                        + " managed DRBD, unless a member is rebuilt. Default: a file that the agent creates.")
+        List<String> backing = new ArrayList<>();
+
+        @Option(
+                names = "--wipe",
+                description = "Erase existing data on the new backing devices or files. Intact replicas are kept.")
+        boolean wipe;
+
+        @Override
+        boolean wipes() {
+            return wipe;
+        }
+    }
+
     @Command(
             name = "add",
             description = {
@@ -101,13 +124,10 @@ public final class MembersCommands {
                 "In a group with mirrored volumes, the new member is a spare. Spares need the built-in mirror"
                         + " or managed DRBD."
             },
-            footer = {"", "Example: sfo group add g1 c --nic eth0"})
-    static final class Add extends Change {
+            footer = {"", "Example: sfo group add g1 c --nic eth0 --backing tank=/dev/disk/by-id/wwn-0x5003"})
+    static final class Add extends Join {
         @Parameters(index = "1", paramLabel = "APPLIANCE", description = "The appliance to add.")
         String member = "";
-
-        @Mixin
-        NewMember form = new NewMember();
 
         @Override
         protected Answer run() {
@@ -115,7 +135,7 @@ public final class MembersCommands {
                     Optional.empty(),
                     Optional.of(member),
                     form.nics(),
-                    Map.of(),
+                    backings(backing),
                     "Add " + member + " to group " + group + "?");
         }
     }
@@ -160,32 +180,12 @@ public final class MembersCommands {
                 "  sfo group replace g1 a c --nic eth0",
                 "  sfo group replace g1 a c --backing tank=/dev/vg0/tank --override \"a burnt down\""
             })
-    static final class Replace extends Change {
+    static final class Replace extends Join {
         @Parameters(index = "1", paramLabel = "OLD", description = "The appliance to remove from the group.")
         String old = "";
 
         @Parameters(index = "2", paramLabel = "NEW", description = "The appliance that replaces OLD.")
         String member = "";
-
-        @Mixin
-        NewMember form = new NewMember();
-
-        @Option(
-                names = "--backing",
-                paramLabel = "VOLUME=PATH",
-                description =
-                        "The backing device or file for a volume's replica on NEW. Default: a file that the agent creates.")
-        List<String> backing = new ArrayList<>();
-
-        @Option(
-                names = "--wipe",
-                description = "Erase existing data on the new backing devices or files. Intact replicas are kept.")
-        boolean wipe;
-
-        @Override
-        boolean wipes() {
-            return wipe;
-        }
 
         @Override
         protected Answer run() {

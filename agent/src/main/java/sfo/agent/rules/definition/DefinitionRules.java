@@ -294,6 +294,18 @@ public final class DefinitionRules {
                     "an appliance that is not a witness; first run: sfo group set " + d.name() + " --no-witness " + in);
         }
         needKnownParts(d, c);
+        // Another appliance's device name may denote any disk here.
+        List<String> missing = d.volumes().stream()
+                .filter(volume ->
+                        volume.managedDrbd().isPresent() && !c.backing().containsKey(volume.name()))
+                .map(volume -> "--backing " + volume.name() + "=/dev/disk/by-id/DISK")
+                .toList();
+        if (!missing.isEmpty()) {
+            throw new Invalid(
+                    "member",
+                    in,
+                    "a block device on " + in + " for each DRBD volume; add: " + String.join(" ", missing));
+        }
     }
 
     private static void needKnownParts(GroupDefinition d, Requests.MembersChange c) {

@@ -64,12 +64,16 @@ class ManagedDrbdRulesTest {
     }
 
     @Test
-    void aReplacementInheritsTheDevicePathUnlessOneIsGiven() {
-        ManagedDrbd drbd = plan(0, List.of()).managedDrbd().orElseThrow();
-        assertThat(drbd.replacing("b", "c", Optional.empty()).devices())
-                .isEqualTo(Map.of("a", "/dev/sdb", "c", "/dev/sdc"));
-        assertThat(drbd.replacing("b", "b", Optional.of("/dev/sdd")).devices())
-                .isEqualTo(Map.of("a", "/dev/sdb", "b", "/dev/sdd"));
+    void onlyARebuiltMemberKeepsADevicePath() {
+        for (Optional<String> out : List.of(Optional.<String>empty(), Optional.of("b"))) {
+            var change =
+                    new Requests.MembersChange("files", out, Optional.of("c"), Map.of(), Map.of(), Optional.empty());
+            assertThatThrownBy(() -> DefinitionRules.withMembers(group(), change, "a"))
+                    .hasMessageContaining("--backing tank=");
+        }
+        var rebuild = new Requests.MembersChange(
+                "files", Optional.of("b"), Optional.of("b"), Map.of(), Map.of(), Optional.empty());
+        assertThat(DefinitionRules.withRebuilt(group(), rebuild).volumes()).isEqualTo(group().volumes());
     }
 
     @Test
@@ -82,7 +86,7 @@ class ManagedDrbdRulesTest {
     @Test
     void aSpareGetsADeviceAndLosesItWhenItLeaves() {
         var joining = new Requests.MembersChange(
-                "files", Optional.empty(), Optional.of("c"), Map.of(), Map.of(), Optional.empty());
+                "files", Optional.empty(), Optional.of("c"), Map.of(), Map.of("tank", "/dev/sdx"), Optional.empty());
         GroupDefinition three = DefinitionRules.withMembers(group(), joining, "a");
         assertThat(three.volumes().get(0).managedDrbd().orElseThrow().devices()).containsOnlyKeys("a", "b", "c");
         assertThat(three.on(three.terms().of("a", List.of("a", "c")))
