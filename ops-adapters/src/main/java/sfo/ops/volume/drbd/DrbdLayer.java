@@ -266,16 +266,28 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
     }
 
     /** Creates a store with room for every chunk and for their index. */
-    private static void createStore(Path store, long bytes) throws HostException {
+    static void createStore(Path store, long bytes) throws HostException {
         try {
             Files.createDirectories(store.resolveSibling(""));
             Files.deleteIfExists(store);
             Files.createFile(store, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
             try (RandomAccessFile file = new RandomAccessFile(store.toFile(), "rw")) {
-                file.setLength(((bytes + bytes / 1024) >> 20 << 20) + (4 << 20));
+                extend(file, ((bytes + bytes / 1024) >> 20) + 4);
             }
         } catch (IOException e) {
             throw new HostException("cannot create " + store + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Settles for less where files are limited, as to 16 TiB on ext4. A snapshot that fills its store becomes unusable. */
+    private static void extend(RandomAccessFile file, long mebibytes) throws IOException {
+        try {
+            file.setLength(mebibytes << 20);
+        } catch (IOException e) {
+            if (mebibytes < 1 << 20) {
+                throw e;
+            }
+            extend(file, mebibytes / 2);
         }
     }
 
