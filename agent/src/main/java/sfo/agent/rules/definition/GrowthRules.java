@@ -102,7 +102,9 @@ public final class GrowthRules {
     public static long nextSize(Volume grown, long prepared) {
         boolean mayBeDevice = grown.kind() instanceof VolumeKind.BuiltIn
                 && grown.backing().values().stream().anyMatch(path -> path.startsWith("/dev/"));
-        return mayBeDevice ? Math.min(grown.bytes(), (prepared / PART + 1) * PART) : grown.bytes();
+        return mayBeDevice || grown.managedDrbd().isPresent()
+                ? Math.min(grown.bytes(), (prepared / PART + 1) * PART)
+                : grown.bytes();
     }
 
     /**

@@ -2,17 +2,23 @@ package sfo.ops.volume.drbd;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.Growth;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
 
 /** Grows a DRBD resource whose backing devices have been enlarged. */
 public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
+    private static final Logger LOG = LoggerFactory.getLogger(DrbdGrowth.class);
+
     /** Internal metadata has one bit for each 4 KiB of the device, and a fixed part. */
     private static final long BYTES_PER_BITMAP_BYTE = 32_768;
 
@@ -49,8 +55,64 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
         synchronized (side) {
             if (side.backing(volume).isPresent()) {
                 side.layer(volume).fit(call);
+                zeroNewRange(side, volume, prepared, call);
             }
         }
+    }
+
+    /**
+     * Makes the new range equal on both disks, because an online verify compares unused blocks too. The range may contain the
+     * metadata, so DRBD first moves that to the end of the disk. A spare receives the range with its next resync.
+     */
+    private void zeroNewRange(DrbdVolume side, Volume volume, long prepared, Call call) throws HostException {
+        Optional<DrbdStatus> now = side.status(volume, call).filter(DrbdStatus::isEqual);
+        if (now.isEmpty()) {
+            return;
+        }
+        long from = Math.max(now.get().bytes(), ManagedDrbd.deviceBytes(prepared));
+        long to = ManagedDrbd.deviceBytes(volume.bytes());
+        if (from >= to) {
+            return;
+        }
+        Backing disk = side.lowerDevice(volume);
+        if (now.get().bytes() == 0 || ManagedDrbd.capacity(disk.bytes()) < to) {
+            throw new HostException("DRBD cannot grow volume " + volume.name() + " from "
+                    + now.get().bytes() + " to " + to + " bytes on a device of " + disk.bytes());
+        }
+        if (!endsWithMetadata(side, disk, call)) {
+            setSize(volume, now.get().bytes(), call);
+            if (!endsWithMetadata(side, disk, call)) {
+                LOG.warn(
+                        "DRBD has not moved the metadata of {}, so the next scrub may find differences in the new range",
+                        volume.name());
+                return;
+            }
+        }
+        exec.need(
+                call,
+                "fallocate",
+                "--zero-range",
+                "--offset=" + from,
+                "--length=" + (to - from),
+                disk.path().toString());
+    }
+
+    private boolean endsWithMetadata(DrbdVolume side, Backing disk, Call call) throws HostException {
+        String identifiers = side.adminReplica(disk.volume(), call, "get-gi");
+        return DrbdSuperblock.read(exec, disk, call)
+                .filter(block -> block.isOf(identifiers))
+                .isPresent();
+    }
+
+    /** Bypasses drbdadm, which allows only 5 s for rewriting the bitmap. */
+    private void setSize(Volume volume, long bytes, Call call) throws HostException {
+        String minor = String.valueOf(volume.managedDrbd().orElseThrow().minor());
+        exec.need(call, "drbdsetup", "resize", minor, "--size=" + (bytes >> 10) + "k", "--assume-clean");
+        exec.run(
+                call,
+                "drbdsetup",
+                "check-resize",
+                minor); // Notes the metadata's position. drbdadm ignores a failure too.
     }
 
     @Override
@@ -64,9 +126,11 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
             synchronized (side) {
                 side.publish(volume);
             }
+            setSize(volume, ManagedDrbd.deviceBytes(volume.bytes()), call);
+        } else {
+            // Synchronizing the unused space would make the replica inconsistent for hours.
+            DrbdVolume.admin(exec, volume, call, "--", "--assume-clean", "resize");
         }
-        // Synchronizing the unused space would make the replica inconsistent for hours.
-        DrbdVolume.admin(exec, volume, call, "--", "--assume-clean", "resize");
         Call patience = call.atMost(Duration.ofSeconds(10));
         while (bytes(group, volume, call) < volume.bytes()) {
             patience.check("waiting for DRBD resource " + DrbdVolume.resource(volume) + " to grow");

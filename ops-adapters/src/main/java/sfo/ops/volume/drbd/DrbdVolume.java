@@ -129,6 +129,12 @@ final class DrbdVolume {
         return new DrbdLayer(exec, "sfo-" + volume.managedDrbd().orElseThrow().id(), device, suspension("suspended"));
     }
 
+    /** The device that a managed resource attaches: the layer, or else the disk. */
+    Backing lowerDevice(Volume volume) throws HostException {
+        DrbdLayer layer = layer(volume);
+        return new Backing(layer.device().orElse(layer.disk()), volume);
+    }
+
     /** Freezes the file system of a managed volume. */
     Suspension freeze() throws HostException {
         return suspension("frozen");
