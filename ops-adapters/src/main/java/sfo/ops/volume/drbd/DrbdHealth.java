@@ -1,20 +1,27 @@
 package sfo.ops.volume.drbd;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.server.RunFiles;
 import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.ops.volume.disk.DiskErrors;
+import sfo.ops.volume.disk.DriverRecovery;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.Volume;
 
 /** Diagnoses a DRBD volume from the kernel's last report, without waiting for the monitor of its {@link DrbdVolume}. */
 final class DrbdHealth implements VolumeHealth {
+    private static final Logger LOG = LoggerFactory.getLogger(DrbdHealth.class);
+
     /**
      * How long a disk must stay detached to count as failed. It is also briefly detached while the resource starts or
      * stops.
@@ -26,6 +33,7 @@ final class DrbdHealth implements VolumeHealth {
     private final Optional<DiskProbe> backing;
     private final VolumeHealth device;
     private volatile long attachedAt = System.nanoTime();
+    private volatile long respondedAt = System.nanoTime();
 
     /** @param device diagnoses DRBD's own device */
     DrbdHealth(Exec exec, DrbdVolume side, Volume volume, VolumeHealth device) {
@@ -79,6 +87,9 @@ final class DrbdHealth implements VolumeHealth {
                     Fault.Kind.DISK.fails(volume.name(), disk + " has failed: DRBD reports " + status.disk()));
         }
         boolean progresses = backing.map(DiskProbe::hasProgressed).orElse(true);
+        if (progresses || symptom == Symptom.NONE) {
+            respondedAt = System.nanoTime();
+        }
         if ((symptom == Symptom.HANGS || symptom == Symptom.STUCK) && !progresses && waitsForDisk()) {
             return Optional.of(Fault.Kind.DISK.hangs(volume.name(), disk + " does not complete writes"));
         }
@@ -105,16 +116,20 @@ final class DrbdHealth implements VolumeHealth {
     /**
      * Detaches a hung disk, so that the replica completes the requests. On a primary without usable data, all requests
      * fail instead. DRBD crashes the kernel if a detached disk completes a request later, so this is done only to
-     * release the volume.
+     * release the volume, and only after the driver has had its time to complete or fail the request.
      */
     @Override
-    public boolean cutOff(Call call) throws HostException {
+    public boolean cutOff(Call original) throws HostException {
+        Duration limit = original.left();
+        boolean hung =
+                side.reported.filter(now -> now.isPrimary() && now.isEqual()).isPresent() && staysHung(limit);
+        Call call = Call.of(original.tag(), limit);
         synchronized (side) {
             Optional<DrbdStatus> now = side.status(volume, call).filter(DrbdStatus::isPrimary);
             if (now.isEmpty()) {
                 return false;
             }
-            if (now.get().isEqual() && isHung(call)) {
+            if (now.get().isEqual() && hung) {
                 side.detached.set();
                 side.admin(volume, call, "detach", "--force");
             } else if (!now.get().isConsistent() && !now.get().isConnected()) {
@@ -122,6 +137,26 @@ final class DrbdHealth implements VolumeHealth {
             }
         }
         return false; // The processes that use the volume must still be stopped.
+    }
+
+    /** Waits until the disk responds, or until its driver's recovery is overdue. */
+    private boolean staysHung(Duration probeLimit) throws HostException {
+        if (!isHung(Call.within(probeLimit))) {
+            return false;
+        }
+        Optional<Path> disk = backing.map(DiskProbe::path).flatMap(BlockStat::directory);
+        Duration recovery = disk.isPresent() ? DriverRecovery.of(disk.get()) : DriverRecovery.UNKNOWN;
+        LOG.warn(
+                "The disk of volume {} will be detached by force once it has stalled for {} s",
+                volume.name(),
+                recovery.toSeconds());
+        do {
+            RunFiles.pause(Duration.ofSeconds(1));
+            if (!isHung(Call.within(probeLimit))) {
+                return false;
+            }
+        } while (System.nanoTime() - respondedAt < recovery.toNanos());
+        return true;
     }
 
     private boolean isHung(Call call) throws HostException {
