@@ -146,6 +146,11 @@ final class MirrorTasks {
             }
 
             @Override
+            public void yieldNodeId(int id) throws HostException {
+                askToBegin(opened, volume, opened.target().withNodeId(id));
+            }
+
+            @Override
             public List<Long> sums(long first, int count) throws HostException {
                 return around.checksums().need(opened.from(), opened.group(), volume, first, count);
             }

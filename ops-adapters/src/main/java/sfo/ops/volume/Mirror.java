@@ -69,6 +69,11 @@ public interface Mirror extends VolumeLifecycle, PrimaryRole, ReplicaRole, Write
             throw new HostException("the tunnel's key cannot be sent to the secondary");
         }
 
+        /** Like {@link #begins}, and makes the secondary give up the primary's DRBD node ID. */
+        default void yieldNodeId(int id) throws HostException {
+            throw new HostException("the node ID cannot be sent to the secondary");
+        }
+
         /** The replica's {@link Mirror#sums}. Without them, the whole volume is copied. */
         default List<Long> sums(long first, int count) throws HostException {
             throw new HostException("the replica does not provide checksums of its disk");

@@ -8,15 +8,22 @@ import java.util.Optional;
  * The export on which a secondary receives writes: its host, TCP port and name. The name contains the claim.
  *
  * @param tunnelKey the sender's public key, while two agents set up the volume's tunnel
+ * @param nodeId the sender's node ID, for a managed volume on DRBD 9
  */
 public record Target(
         String volume,
         String host,
         int port,
         String export,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> tunnelKey) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> tunnelKey,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Integer> nodeId) {
     public Target {
         tunnelKey = Objects.requireNonNullElse(tunnelKey, Optional.empty());
+        nodeId = Objects.requireNonNullElse(nodeId, Optional.empty());
+    }
+
+    public Target(String volume, String host, int port, String export, Optional<String> tunnelKey) {
+        this(volume, host, port, export, tunnelKey, Optional.empty());
     }
 
     public Target(String volume, String host, int port, String export) {
@@ -27,6 +34,11 @@ public record Target(
         return new Target(volume, host, port, export, Optional.of(key));
     }
 
+    public Target withNodeId(int id) {
+        return new Target(volume, host, port, export, Optional.empty(), Optional.of(id));
+    }
+
+    /** The export alone, without the sender's key and node ID. */
     public Target withoutTunnelKey() {
         return new Target(volume, host, port, export);
     }

@@ -41,6 +41,7 @@ import sfo.protocol.model.Volume;
  * @param data holds the secrets
  * @param etc DRBD's configuration directory
  * @param run holds the resource files
+ * @param driver the file in which the kernel module states its version
  */
 public record DrbdFiles(
         String self,
@@ -49,7 +50,8 @@ public record DrbdFiles(
         boolean encrypts,
         Path data,
         Path etc,
-        Path run) {
+        Path run,
+        Path driver) {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String SECRET = "[0-9a-f]{48}";
     /** The largest rate that DRBD accepts, in KiB/s. */
@@ -63,8 +65,9 @@ public record DrbdFiles(
      * @param peer the member to connect to; by default the one that the file names, or the only other one
      * @param layer the device that DRBD uses instead of the disk
      * @param holds whether a primary freezes when it loses its replica
+     * @param nodeId see {@link DrbdNodeId}
      */
-    record Local(Optional<String> peer, Optional<Path> layer, boolean holds) {}
+    record Local(Optional<String> peer, Optional<Path> layer, boolean holds, Optional<Integer> nodeId) {}
 
     public static DrbdFiles of(Settings settings) {
         return new DrbdFiles(
@@ -79,7 +82,8 @@ public record DrbdFiles(
                 settings.encryptDrbd(),
                 settings.data().resolve("drbd"),
                 Path.of("/etc/drbd.d"),
-                settings.run().resolve("drbd").toAbsolutePath());
+                settings.run().resolve("drbd").toAbsolutePath(),
+                Path.of("/proc/drbd"));
     }
 
     Path stub(Volume volume) {
@@ -183,8 +187,8 @@ public record DrbdFiles(
     }
 
     /** Whether the host has DRBD 9, which moved the fencing option from the disk to the connection. */
-    static boolean isVersion9() throws HostException {
-        return read(Path.of("/proc/drbd")).orElse("").startsWith("version: 9");
+    boolean isVersion9() throws HostException {
+        return read(driver).orElse("").startsWith("version: 9");
     }
 
     /**
@@ -219,7 +223,7 @@ public record DrbdFiles(
             hosts.append(String.format(
                     Locale.ROOT,
                     """
-              on "%s" {
+              on "%s" {%s
                 address %s:%d;
                 volume 0 {
                   device minor %d;
@@ -230,6 +234,9 @@ public record DrbdFiles(
               }
             """,
                     name,
+                    local.nodeId()
+                            .map(id -> "\n    node-id " + (member.equals(self) ? id : 1 - id) + ";")
+                            .orElse(""),
                     volume.hasTunnel()
                             ? WireGuardDevice.End.of(member, member.equals(self) ? peer : self)
                                     .address(volume.port())
@@ -251,7 +258,7 @@ public record DrbdFiles(
                 """
             # Written by simple-failover. Changes are overwritten.
             # Peer: %s
-            resource "%s" {
+            resource "%s" {%s
               handlers { fence-peer "exit 1"; }
               net {
                 protocol C;
@@ -280,6 +287,7 @@ public record DrbdFiles(
             """,
                 peer,
                 DrbdVolume.resource(volume),
+                version9 ? "\n  options { auto-promote no; }" : "",
                 secretOfPair(volume, secret, pair),
                 version9 ? "\n    " + fencing : "",
                 version9 ? "" : "\n    " + fencing,
@@ -327,7 +335,7 @@ public record DrbdFiles(
         }
     }
 
-    private static void write(Path file, String text) throws HostException {
+    static void write(Path file, String text) throws HostException {
         if (read(file).equals(Optional.of(text))) {
             return;
         }

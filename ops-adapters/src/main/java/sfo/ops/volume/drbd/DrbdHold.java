@@ -118,7 +118,7 @@ final class DrbdHold {
                         call,
                         "--",
                         "--fencing=" + (hold ? "resource-and-stonith" : "dont-care"),
-                        DrbdFiles.isVersion9() ? "net-options" : "disk-options");
+                        side.files().isVersion9() ? "net-options" : "disk-options");
             } catch (HostException e) {
                 reread();
                 throw e;

@@ -65,7 +65,7 @@ final class DrbdLink {
         side.publish(volume);
         String pending = side.admin(volume, call, "--dry-run", "adjust");
         // DRBD 8.4 names a connection by its addresses. DRBD 9 has paths, and cannot change its node IDs online.
-        boolean moved = DrbdFiles.isVersion9()
+        boolean moved = side.files().isVersion9()
                 ? pending.contains(" new-path ") && !pending.contains(" new-peer ")
                 : pending.contains(" disconnect ");
         if (moved) {

@@ -513,13 +513,21 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                     address,
                     volume.port(),
                     String.join("/", group, volume.name(), claim.tag(), session),
-                    key);
+                    key,
+                    side.nodeId.get(volume));
         }
     }
 
     @Override
     public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException {
         needReplicaOf(group, volume, claim); // DRBD itself records that the replica is inconsistent.
+        if (target.nodeId().isPresent()) {
+            DrbdVolume side = side(group, volume.name());
+            synchronized (side) {
+                needReplicaOf(group, volume, claim);
+                side.nodeId.yieldTo(target.nodeId().get(), volume, call);
+            }
+        }
         if (target.tunnelKey().isPresent()) {
             DrbdVolume side = side(group, volume.name());
             synchronized (side) {
@@ -599,6 +607,9 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 }
                 String member = side.files().memberAt(volume, target.host());
                 side.link.pairWith(volume, member, call);
+                if (!equal && target.nodeId().isPresent() && target.nodeId().equals(side.nodeId.get(volume))) {
+                    other.yieldNodeId(target.nodeId().get());
+                }
                 if (!now.isConnected() && target.tunnelKey().isPresent()) {
                     other.acceptTunnelKey(side.tunnel.exchange(
                             volume, member, target.tunnelKey().get(), call));

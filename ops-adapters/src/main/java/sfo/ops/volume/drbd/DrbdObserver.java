@@ -69,7 +69,28 @@ record DrbdObserver(DrbdVolume side) {
         // In this order, the resource file states the kernel's write hold before the connection is adjusted to it.
         boolean moved = !uninvited && followAddresses(volume, now, call);
         boolean verifies = side.protection.follow(volume, now, call);
-        return armed || moved || verifies || uninvited;
+        boolean repairs = !verifies
+                && hasDifferences(now)
+                && now.isPrimary()
+                && side.files().isVersion9();
+        if (repairs) {
+            copyDifferences(volume, call);
+        }
+        return armed || moved || verifies || uninvited || repairs;
+    }
+
+    /** Whether a finished verification has marked blocks. */
+    private boolean hasDifferences(DrbdStatus now) {
+        return !side.verifying && now.isEqual() && !now.isVerifying() && now.outOfSync() > 0;
+    }
+
+    /** DRBD 8.4 copies the marked blocks when it reconnects. DRBD 9 would only clear the marks. */
+    private void copyDifferences(Volume volume, Call call) {
+        try {
+            side.adminReplica(volume, call, "invalidate-remote", "--reset-bitmap=no");
+        } catch (HostException e) {
+            LOG.warn("Cannot copy the blocks of {} that differ: {}", DrbdVolume.resource(volume), e.getMessage());
+        }
     }
 
     /**
@@ -164,9 +185,8 @@ record DrbdObserver(DrbdVolume side) {
                     .withCopies(new OtherCopies(false, exists, List.of()));
         }
         state = side.tunnel.fault().map(Reason::text).map(state::explainedToo).orElse(state);
-        boolean differs = !side.verifying
-                && now.filter(status -> status.isEqual() && !status.isVerifying() && status.outOfSync() > 0)
-                        .isPresent();
+        boolean differs =
+                now.filter(this::hasDifferences).isPresent() && !side.files().isVersion9();
         return side.hold.describe(side.protection.describe(record, state), now, differs);
     }
 }

@@ -288,6 +288,7 @@ final class DrbdProvisioning implements DrbdProvider {
             marker.clear();
         }
         side.errors.forget();
+        side.nodeId.forget();
         side.file.forget();
         side.keeping.clear();
         side.disk.forget();

@@ -46,6 +46,7 @@ final class DrbdVolume {
     final DrbdHold hold = new DrbdHold(this);
     final DrbdLink link = new DrbdLink(this);
     final DrbdTunnel tunnel;
+    final DrbdNodeId nodeId;
     final MarkerFile detached;
     final DiskErrors errors;
     final MarkerFile discardable;
@@ -82,6 +83,7 @@ final class DrbdVolume {
         this.disk = new DrbdDisk(exec, identity, file.group, this::backing);
         errors = new DiskErrors(exec, file.sibling("disk-errors"));
         tunnel = new DrbdTunnel(exec, this);
+        nodeId = new DrbdNodeId(exec, this);
         protection = new DrbdProtection(exec, this);
         detached = new MarkerFile(file.sibling("detached"), "The replica has writes that this disk lacks.");
         discardable =
@@ -154,7 +156,8 @@ final class DrbdVolume {
             files().publish(
                             file.group,
                             volume,
-                            new DrbdFiles.Local(link.peer(), layer(volume).device(), hold.isArmed()));
+                            new DrbdFiles.Local(
+                                    link.peer(), layer(volume).device(), hold.isArmed(), nodeId.get(volume)));
             if (volume.hasTunnel()) {
                 tunnel.assignAddress(volume, Call.within(ADDRESS_TIMEOUT));
             }
@@ -346,8 +349,9 @@ final class DrbdVolume {
         hold.onDown();
         link.onHungUp();
         disk.requireSame(volume, call);
+        // The resource file depends on the module's version. A later command reports any failure.
+        exec.run(call, "modprobe", "drbd");
         addLayer(volume, call);
-        exec.run(call, "modprobe", "drbd"); // The next command reports any failure.
         List<String> parts = configured(volume, call).version9()
                 ? List.of("new-resource", "new-minor", "new-peer", "new-path", "peer-device-options", "attach")
                 : List.of("new-resource", "new-minor", "attach");

@@ -26,7 +26,8 @@ class DrbdFilesTest {
                     "tank", 64 << 20, Volume.FileSystem.EXT4, Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"))
             .withManagedDrbd(Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdc"))));
 
-    private static final DrbdFiles.Local PLAIN = new DrbdFiles.Local(Optional.empty(), Optional.empty(), false);
+    private static final DrbdFiles.Local PLAIN =
+            new DrbdFiles.Local(Optional.empty(), Optional.empty(), false, Optional.empty());
 
     @TempDir
     Path root;
@@ -39,7 +40,8 @@ class DrbdFilesTest {
                 false,
                 root.resolve("data"),
                 root.resolve("etc"),
-                root.resolve("run"));
+                root.resolve("run"),
+                root.resolve("driver"));
         files.generateSecret("g1", VOLUME);
         return files;
     }
@@ -82,7 +84,7 @@ class DrbdFilesTest {
     @Test
     void onlyTheLocalDiskIsTheLayer() throws Exception {
         DrbdFiles files = files();
-        var local = new DrbdFiles.Local(Optional.empty(), Optional.of(Path.of("/dev/dm-3")), true);
+        var local = new DrbdFiles.Local(Optional.empty(), Optional.of(Path.of("/dev/dm-3")), true, Optional.empty());
         assertThat(files.text(VOLUME, "a", files.secret("g1", VOLUME), local))
                 .containsSubsequence("fencing resource-and-stonith;", "/dev/dm-3", "/dev/sdc")
                 .doesNotContain("/dev/sdb");
@@ -95,7 +97,8 @@ class DrbdFilesTest {
                 VOLUME.withManagedDrbd(VOLUME.managedDrbd().map(drbd -> drbd.adding("c", "b", Optional.empty())));
         Set<String> secrets = new HashSet<>(Set.of(files.secret("g1", three).value()));
         for (String peer : List.of("b", "c")) {
-            files.publish("g1", three, new DrbdFiles.Local(Optional.of(peer), Optional.empty(), false));
+            files.publish(
+                    "g1", three, new DrbdFiles.Local(Optional.of(peer), Optional.empty(), false, Optional.empty()));
             secrets.add(Files.readString(root.resolve("run/sfo-g1.tank.res"))
                     .replaceAll("(?s).*shared-secret \"(\\w+).*", "$1"));
         }

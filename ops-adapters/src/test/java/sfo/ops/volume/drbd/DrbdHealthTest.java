@@ -36,7 +36,7 @@ class DrbdHealthTest {
                 exec,
                 new RecordFile("g1", "tank", root),
                 DiskIdFile.of(root, "g1", "tank"),
-                Optional.of(new DrbdFiles("a", Map::of, 0, false, root, root, root)));
+                Optional.of(new DrbdFiles("a", Map::of, 0, false, root, root, root, root.resolve("driver"))));
         DrbdHealth health = new DrbdHealth(exec, side, volume, (symptom, call) -> Optional.empty());
         long now = System.nanoTime();
         long later = now + Duration.ofHours(1).toNanos();
