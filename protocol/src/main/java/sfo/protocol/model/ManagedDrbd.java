@@ -39,6 +39,7 @@ public record ManagedDrbd(
      * @param ports the ports that are in use or configured for another resource
      * @param fileSystemBytes how much of the device an ext4, XFS or btrfs file system occupies; 0 without one
      * @param encrypts whether its settings require a new resource to be encrypted
+     * @param sectorBytes the logical sector size of its backing device; 0 from a release that does not report it
      */
     public record Survey(
             String address,
@@ -46,7 +47,18 @@ public record ManagedDrbd(
             List<Integer> minors,
             List<Integer> ports,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) long fileSystemBytes,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean encrypts) {
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean encrypts,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) int sectorBytes) {
+        public Survey(
+                String address,
+                long bytes,
+                List<Integer> minors,
+                List<Integer> ports,
+                long fileSystemBytes,
+                boolean encrypts) {
+            this(address, bytes, minors, ports, fileSystemBytes, encrypts, 0);
+        }
+
         public Survey(String address, long bytes, List<Integer> minors, List<Integer> ports, long fileSystemBytes) {
             this(address, bytes, minors, ports, fileSystemBytes, false);
         }

@@ -3,8 +3,10 @@ package sfo.agent.rules.definition;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import sfo.protocol.model.GroupDefinition;
@@ -84,6 +86,25 @@ public final class ManagedDrbdRules {
                         "use --engine builtin, or enlarge the device by "
                                 + (((missing + missing / 32_000) >> 20) + 2) + " MiB"
                                 + shrink.map(how -> ", or " + how).orElse("")));
+    }
+
+    /**
+     * Why these members' disks cannot form one resource. DRBD passes requests on unchanged, so a disk with larger sectors fails
+     * the smaller ones, and cannot mount a file system that was made for them.
+     */
+    public static Optional<Reason> mixedSectors(String volume, Map<String, ManagedDrbd.Survey> surveys) {
+        Map<String, Integer> sizes = new TreeMap<>();
+        surveys.forEach((member, survey) -> sizes.put(member, survey.sectorBytes()));
+        sizes.values().removeIf(bytes -> bytes == 0);
+        if (Set.copyOf(sizes.values()).size() < 2) {
+            return Optional.empty();
+        }
+        return Optional.of(ReasonCode.BACKING_UNUSABLE.blocks(
+                "the disks of DRBD volume " + volume + " have different logical sector sizes: "
+                        + sizes.entrySet().stream()
+                                .map(size -> size.getValue() + " bytes on " + size.getKey())
+                                .collect(Collectors.joining(", ")),
+                "choose disks of the same sector size with --backing; to list the sizes, run: lsblk -o NAME,LOG-SEC"));
     }
 
     /** How to shrink an unmounted file system so that the metadata fits. Only ext4 can. */

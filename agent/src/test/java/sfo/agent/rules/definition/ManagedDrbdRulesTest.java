@@ -7,8 +7,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.readiness.Prerequisites;
@@ -163,5 +165,15 @@ class ManagedDrbdRulesTest {
         Views.SurveyView older = new Views.SurveyView("c", List.of(), List.of(), false, List.of());
         assertThat(Prerequisites.toJoin(group(), older))
                 .anyMatch(reason -> reason.text().contains("--engine drbd"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"512, 4096, true", "4096, 512, true", "4096, 4096, false", "4096, 0, false"})
+    void knownSectorSizesMustBeEqual(int first, int second, boolean refused) {
+        IntFunction<ManagedDrbd.Survey> survey =
+                sector -> new ManagedDrbd.Survey("", 1 << 30, List.of(), List.of(), 0, false, sector);
+        assertThat(ManagedDrbdRules.mixedSectors("tank", Map.of("a", survey.apply(first), "b", survey.apply(second)))
+                        .isPresent())
+                .isEqualTo(refused);
     }
 }

@@ -51,7 +51,13 @@ final class DrbdProvisioning implements DrbdProvider {
                 List.copyOf(usage.minors()),
                 List.copyOf(usage.ports()),
                 FileSystemExtent.of(Path.of(device)).orElse(0),
-                files.encrypts());
+                files.encrypts(),
+                sectorBytes(Path.of(device), call));
+    }
+
+    private int sectorBytes(Path device, Call call) throws HostException {
+        return Integer.parseInt(
+                exec.need(call, "blockdev", "--getss", device.toString()).strip());
     }
 
     @Override
@@ -164,9 +170,8 @@ final class DrbdProvisioning implements DrbdProvider {
     public void checkConvertible(String group, Volume volume, Call call) throws HostException {
         requireCapacity(volume);
         Path device = backing(volume).path();
-        String sector =
-                exec.need(call, "blockdev", "--getss", device.toString()).strip();
-        if (!sector.equals("512")) {
+        int sector = sectorBytes(device, call);
+        if (sector != 512) {
             throw new HostException(device + " has sectors of " + sector
                     + " bytes; expected 512, for which the built-in mirror's file system was made");
         }

@@ -46,8 +46,8 @@ public final class MemberChanges {
                     .thenCompose(surveys -> {
                         List<String> flaws = DefinitionRules.flawsOfMembers(before, after, surveys);
                         return flaws.isEmpty()
-                                ? volumes.replicas.ifUsable(
-                                        after.name(),
+                                ? volumes.replicas.ifUsableIn(
+                                        after,
                                         c.in().stream().toList(),
                                         after.volumes(),
                                         c.wipe(),

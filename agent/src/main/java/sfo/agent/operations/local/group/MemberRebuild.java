@@ -61,12 +61,8 @@ final class MemberRebuild {
                 }
                 return renames
                         ? renameOwn(after, c, by)
-                        : replicas.ifUsable(
-                                c.group(),
-                                List.of(member),
-                                after.volumes(),
-                                c.wipe(),
-                                () -> recreate(known, after, c, by));
+                        : replicas.ifUsableIn(
+                                after, List.of(member), after.volumes(), c.wipe(), () -> recreate(known, after, c, by));
             });
         });
     }
@@ -87,8 +83,8 @@ final class MemberRebuild {
         List<String> self = List.of(access.self());
         return refusal.isPresent()
                 ? completedFuture(refusal.get())
-                : replicas.ifUsable(
-                        c.group(),
+                : replicas.ifUsableIn(
+                        after,
                         self,
                         volumes,
                         c.wipe(),

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.ManagedDrbdRules;
@@ -135,11 +136,19 @@ final class DrbdPlanning {
                         List<Reason> faults = replies.stream()
                                 .flatMap(reply -> fault(reply).stream())
                                 .toList();
-                        Map<String, ManagedDrbd.Survey> byMember = new TreeMap<>();
-                        replies.forEach(reply -> reply.drbd().ifPresent(survey -> byMember.put(reply.from(), survey)));
-                        return faults.isEmpty() ? next.apply(byMember) : refused(faults);
+                        Map<String, ManagedDrbd.Survey> byMember = byMember(replies);
+                        List<Reason> reasons = Stream.concat(
+                                        faults.stream(), ManagedDrbdRules.mixedSectors(draft.name(), byMember).stream())
+                                .toList();
+                        return reasons.isEmpty() ? next.apply(byMember) : refused(reasons);
                     });
         });
+    }
+
+    static Map<String, ManagedDrbd.Survey> byMember(List<ReplicaCreated> replies) {
+        Map<String, ManagedDrbd.Survey> surveys = new TreeMap<>();
+        replies.forEach(reply -> reply.drbd().ifPresent(survey -> surveys.put(reply.from(), survey)));
+        return surveys;
     }
 
     private static CompletionStage<Answer> planned(
@@ -190,7 +199,8 @@ final class DrbdPlanning {
     private static String advice(List<ReplicaCreated> replies) {
         List<ManagedDrbd.Survey> surveys =
                 replies.stream().flatMap(reply -> reply.drbd().stream()).toList();
-        if (surveys.size() < replies.size()) {
+        if (surveys.size() < replies.size()
+                || ManagedDrbdRules.mixedSectors("", byMember(replies)).isPresent()) {
             return "";
         }
         return "\nEvery member has DRBD: --engine drbd gives faster writes"

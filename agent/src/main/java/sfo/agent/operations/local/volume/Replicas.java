@@ -11,10 +11,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import sfo.agent.group.Groups;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.group.ReplicaRequests;
 import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.definition.ManagedDrbdRules;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.agent.runtime.KeepAlive;
 import sfo.protocol.control.Answer;
@@ -92,6 +94,32 @@ public final class Replicas {
         });
     }
 
+    /** Like {@link #ifUsable}, for new replicas of existing volumes. A DRBD disk must also match the one that it is copied from. */
+    public CompletionStage<Answer> ifUsableIn(
+            GroupDefinition group,
+            List<String> members,
+            List<Volume> volumes,
+            boolean wipe,
+            Supplier<CompletionStage<Answer>> next) {
+        Optional<String> source =
+                members.contains(access.self()) ? group.standbyOf(access.self()) : Optional.of(access.self());
+        List<String> compared = Stream.concat(members.stream(), source.stream()).toList();
+        CompletionStage<Optional<Reason>> mismatch = completedFuture(Optional.empty());
+        for (Volume volume : volumes) {
+            if (volume.managedDrbd().isPresent() && compared.size() > 1) {
+                Volume disks = volume.withManagedDrbd(Optional.empty())
+                        .on(volume.managedDrbd().get().devices());
+                mismatch = mismatch.thenCombine(
+                        surveyDrbd(group.name(), compared, disks),
+                        (first, replies) -> first.or(
+                                () -> ManagedDrbdRules.mixedSectors(volume.name(), DrbdPlanning.byMember(replies))));
+            }
+        }
+        return mismatch.thenCompose(reason -> reason.isPresent()
+                ? completedFuture(refused(List.of(reason.get())))
+                : ifUsable(group.name(), members, volumes, wipe, next));
+    }
+
     /** Whether the member's backing may hold data. A check that fails for another reason also counts. */
     CompletionStage<Boolean> wouldErase(String group, String member, Volume volume) {
         return prepare(group, List.of(member), List.of(volume), Action.CHECK).thenApply(faults -> !faults.isEmpty());
@@ -159,11 +187,13 @@ public final class Replicas {
 
     /** Each member's reply to a DRBD survey of the volume's backing. */
     CompletionStage<List<ReplicaCreated>> surveyDrbd(GroupDefinition group, Volume volume) {
-        MirrorMessage request =
-                new MirrorMessage.PrepareReplica(access.self(), group.name(), volume, Action.SURVEY_DRBD);
-        List<CompletableFuture<ReplicaCreated>> all = group.members().stream()
-                .map(member -> ask(member, volume, request))
-                .toList();
+        return surveyDrbd(group.name(), group.members(), volume);
+    }
+
+    private CompletionStage<List<ReplicaCreated>> surveyDrbd(String group, List<String> members, Volume volume) {
+        MirrorMessage request = new MirrorMessage.PrepareReplica(access.self(), group, volume, Action.SURVEY_DRBD);
+        List<CompletableFuture<ReplicaCreated>> all =
+                members.stream().map(member -> ask(member, volume, request)).toList();
         return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
                 .thenApply(done -> all.stream().map(CompletableFuture::join).toList());
     }
