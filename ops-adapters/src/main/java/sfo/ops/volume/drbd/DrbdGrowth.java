@@ -28,6 +28,7 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
     public void check(String group, Volume volume, Call call) throws HostException {
         if (volume.managedDrbd().isPresent()) {
             mirror.provisioning().requireCapacity(volume);
+            DrbdProvisioning.requireMemory(volume);
             if (mirror.side(group, volume.name())
                     .reported
                     .filter(DrbdStatus::isVerifying)

@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.api.ProgressWatch;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Suspension;
 import sfo.ops.exec.Tools;
@@ -181,8 +182,9 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
                 detach(loop);
             }
         }
+        ProgressWatch watch = call.watch();
         while (!isMerged(call)) {
-            call.check("writing " + store + " back to " + disk);
+            watch.check("writing " + store + " back to " + disk);
             RunFiles.pause(Duration.ofMillis(100));
         }
         swap(table(sectors, false), call);

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -76,6 +77,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     private final List<BiConsumer<String, String>> listeners = new CopyOnWriteArrayList<>();
     private final ScheduledThreadPoolExecutor watcher;
     private final ScheduledFuture<?> ticking;
+    private final Map<String, ThreadPoolExecutor> inspectors = new ConcurrentHashMap<>();
     /** The resources with kernel events since their last inspection. */
     private final Set<String> told = ConcurrentHashMap.newKeySet();
 
@@ -247,7 +249,31 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 LOG.debug("Cannot read the DRBD status: {}", e.getMessage());
             }
         }
-        sides.forEach((name, side) -> inspect(name, side, record -> !listens));
+        sides.forEach((name, side) -> {
+            if (inspector(name).getQueue().isEmpty()) {
+                inspectLater(name, side, record -> !listens);
+            }
+        });
+    }
+
+    private void inspectLater(String name, DrbdVolume side, Predicate<MirrorRecord> told) {
+        if (!Files.notExists(side.file.sibling("json"))) {
+            inspector(name).execute(() -> inspect(name, side, told));
+        }
+    }
+
+    /** Each volume has its own thread, because attaching a large disk holds the volume's monitor for a minute or more. */
+    private ThreadPoolExecutor inspector(String name) {
+        return inspectors.computeIfAbsent(
+                name,
+                any -> new ThreadPoolExecutor(
+                        0,
+                        1,
+                        10,
+                        TimeUnit.SECONDS,
+                        new LinkedBlockingQueue<>(),
+                        watcher.getThreadFactory(),
+                        new ThreadPoolExecutor.DiscardPolicy()));
     }
 
     private void onEvent(String event) {
@@ -259,7 +285,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     private void lookAt(String resource) {
         told.remove(resource);
-        sides.forEach((name, side) -> inspect(
+        sides.forEach((name, side) -> inspectLater(
                 name, side, record -> DrbdVolume.resource(record.volume()).equals(resource)));
     }
 
@@ -735,6 +761,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             }
         });
         watcher.shutdown();
+        inspectors.values().forEach(ThreadPoolExecutor::shutdown);
     }
 
     /** Call at a system shutdown, after the primaries have been shut down. See {@link DrbdProtection#seal}. */

@@ -10,6 +10,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
+import sfo.ops.exec.IoCounters;
 import sfo.ops.volume.ScratchSpace;
 import sfo.ops.volume.drbd.DrbdLayer.Use;
 import sfo.ops.volume.state.MirrorRecord;
@@ -24,7 +25,9 @@ import sfo.protocol.model.Volume;
  */
 record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdOlderCopy.class);
-    private static final Duration RESTORE_LIMIT = Duration.ofHours(12);
+
+    /** How long a restore may stand still. */
+    private static final Duration RESTORE_LIMIT = Duration.ofMinutes(10);
 
     private Path saving() {
         return side.file.sibling("older");
@@ -107,7 +110,7 @@ record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
 
     /** Writes the saved blocks back, with DRBD's metadata, and leaves the resource down. Can be repeated after a crash. */
     void restore(Call call) throws HostException {
-        Call patient = Call.of(call.tag(), RESTORE_LIMIT);
+        Call patient = Call.of(call.tag(), RESTORE_LIMIT).whileProgressing(() -> IoCounters.ofDevice(layer.disk()));
         if (!isRestoring()) {
             side.admin(volume, call, "down");
             if (!exists(call)) {

@@ -8,6 +8,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -22,6 +24,8 @@ import sfo.protocol.model.Volume;
 
 /** Creates and removes managed DRBD resources. Call the methods that take a {@link DrbdVolume} with its monitor held. */
 final class DrbdProvisioning implements DrbdProvider {
+    private static final Pattern MEMORY = Pattern.compile("MemTotal: +(\\d+) kB");
+
     private final DrbdFiles files;
     private final Exec exec;
     private final BiFunction<String, String, DrbdVolume> sides;
@@ -106,6 +110,16 @@ final class DrbdProvisioning implements DrbdProvider {
         }
     }
 
+    /** DRBD keeps one bit for each 4 KiB in memory that cannot be swapped or reclaimed. */
+    static void requireMemory(Volume volume) throws HostException {
+        long bitmapMebibytes = volume.bytes() >> 35;
+        Matcher total = MEMORY.matcher(DrbdFiles.read(Path.of("/proc/meminfo")).orElse(""));
+        if (total.find() && 2 * bitmapMebibytes > Long.parseLong(total.group(1)) >> 10) {
+            throw new HostException("DRBD needs " + bitmapMebibytes + " MiB for the bitmap of volume " + volume.name()
+                    + ", more than half of this appliance's memory; add memory, or use a smaller volume");
+        }
+    }
+
     /** Whether this appliance has a replica of this exact resource, on the same disk. */
     private boolean isIntact(DrbdVolume side, Volume volume, Call call) throws HostException {
         Optional<Volume> recorded =
@@ -139,6 +153,7 @@ final class DrbdProvisioning implements DrbdProvider {
         if (isIntact(side, volume, call)) {
             return;
         }
+        requireMemory(volume);
         Optional<DrbdStatus> now = checkNames(side, volume, call);
         for (RecordFile other : RecordFile.all(files.data().resolveSibling("mirror"))) {
             String used = other.need().volume().backing().getOrDefault(files.self(), "");
@@ -170,6 +185,7 @@ final class DrbdProvisioning implements DrbdProvider {
     public void checkConvertible(String group, Volume volume, Call call) throws HostException {
         requireCapacity(volume);
         Path device = backing(volume).path();
+        requireMemory(volume);
         int sector = sectorBytes(device, call);
         if (sector != 512) {
             throw new HostException(device + " has sectors of " + sector

@@ -11,6 +11,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.IoCounters;
 import sfo.ops.exec.Suspension;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskIdFile;
@@ -355,8 +356,11 @@ final class DrbdVolume {
         List<String> parts = configured(volume, call).version9()
                 ? List.of("new-resource", "new-minor", "new-peer", "new-path", "peer-device-options", "attach")
                 : List.of("new-resource", "new-minor", "attach");
+        // An attach reads the whole bitmap.
+        Path device = disk.device(volume, call);
+        Call patient = call.whileProgressing(() -> IoCounters.ofDevice(device));
         for (String part : parts) {
-            admin(volume, call, part);
+            admin(volume, patient, part);
         }
     }
 

@@ -99,4 +99,18 @@ class DrbdWatchTest {
 
         Invariants.holdsWithin(LIMIT, "the agent is notified", () -> known == Sync.REPLICATING);
     }
+
+    @Test
+    void aBusyVolumeDoesNotDelayTheEventsOfAnother() throws Exception {
+        DrbdVolume busy = mirror.side("g2", "tank");
+        synchronized (busy) {
+            busy.file.save(MirrorRecord.fresh("g2", VOLUME));
+            for (Sync expected : List.of(Sync.OUTDATED, Sync.REPLICATING)) {
+                disk = expected == Sync.OUTDATED ? "Outdated" : "UpToDate";
+                Files.writeString(events, "change device name:r0 volume:0 minor:0\n", StandardOpenOption.APPEND);
+                Invariants.holdsWithin(LIMIT, "the agent is notified", () -> known == expected);
+            }
+            busy.file.forget();
+        }
+    }
 }
