@@ -11,6 +11,8 @@ import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Status;
 import sfo.it.cluster.host.Capture;
+import sfo.ops.volume.disk.DriverRecovery;
+import sfo.protocol.model.Engine;
 
 /** Plays episodes on a cluster, and leaves the history, the capture and the agents' logs in a directory. */
 final class Run implements AutoCloseable {
@@ -110,7 +112,7 @@ final class Run implements AutoCloseable {
         if (!episode.brief()) {
             boolean promised = episode.promisesService() && !exhaustsRepairs(begin);
             Thread.sleep(SETTLE_MILLIS);
-            awaitService(promised ? PROMISED : UNPROMISED, promised, episode.name());
+            awaitService(promised ? limit(episode) : UNPROMISED, promised, episode.name());
         }
         for (Episode.Repair repair : episode.repairs()) {
             Thread.sleep(repair.afterMillis());
@@ -176,5 +178,11 @@ final class Run implements AutoCloseable {
                 Files.writeString(directory.resolve(node + ".log"), node.log());
             }
         }
+    }
+
+    /** DRBD is cut off from a hung disk only after the time that its driver may need to recover it. */
+    private Duration limit(Episode episode) {
+        boolean hangs = episode.injections().stream().anyMatch(injection -> injection.action() == Action.DISK_HUNG);
+        return hangs && cluster.spec.engine() == Engine.DRBD ? PROMISED.plus(DriverRecovery.UNKNOWN) : PROMISED;
     }
 }

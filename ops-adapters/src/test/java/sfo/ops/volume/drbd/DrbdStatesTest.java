@@ -222,4 +222,22 @@ class DrbdStatesTest {
         assertThat(state(Role.PRIMARY, Sync.REPLICATING, diskless, false).detail())
                 .contains("Diskless", "drbdadm attach r0");
     }
+
+    @Test
+    void aNewManagedReplicaHasNoInterruptedResync() {
+        Volume managed = VOLUME.withManagedDrbd(
+                Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"))));
+        MirrorRecord record = MirrorRecord.fresh("g1", managed).under(new Claim(3, "a", "0123456789"));
+        String empty = said("Secondary", "Connecting role:Unknown", "Inconsistent", "Off", "DUnknown", 65496);
+        assertThat(DrbdStates.of(record, DrbdStatus.parse(empty), false, false).detail())
+                .doesNotContain("interrupted");
+        assertThat(DrbdStates.of(record, DrbdStatus.parse(CUT_OFF), false, false)
+                        .detail())
+                .contains("interrupted");
+    }
+
+    @Test
+    void theEndOfTheLinkToADemotedPrimaryIsALoss() {
+        assertIs(state(Role.SECONDARY, Sync.CLEAN, PEER_GONE, false), Role.SECONDARY, Sync.LOST);
+    }
 }

@@ -1,0 +1,96 @@
+package sfo.it.kernel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.testing.Invariants;
+import sfo.testing.LongTest;
+
+/** Managed DRBD on used and unequal disks, and across orderly shutdowns. */
+@LongTest
+class DrbdDisksIT extends Scenario {
+    private static final String DISK = "/dev/loop20";
+    private static final String LARGE_SECTORS = "/dev/loop21";
+    private final LocalRecords records = new LocalRecords(TANK);
+
+    @Test
+    void refusesMixedSectorsAndGrowsOntoUsedSpace() {
+        serve(Machines.withoutDisks());
+        for (Node member : cluster.members()) {
+            member.sh(
+                    "cd /run; head -c 33M /dev/urandom >disk; truncate -s 64M other; losetup %s disk; losetup -b 4096 %s other"
+                            .formatted(DISK, LARGE_SECTORS));
+        }
+        String create = "cdp create demo/tank --engine drbd --wipe --backing a=" + DISK + " --backing b=";
+        a.sfo.refused("BACKING-UNUSABLE", create + LARGE_SECTORS);
+        a.sfo.must(create + DISK);
+        records.writeAndVerify(a);
+        cluster.awaitReady(a);
+        a.sfo.refused("BACKING-UNUSABLE", "group replace demo b b -y --backing tank=" + LARGE_SECTORS);
+
+        cluster.members().forEach(member -> member.sh("head -c 16M /dev/urandom >>/run/disk; losetup -c " + DISK));
+        a.sfo.must("cdp grow tank --size 48M -y");
+        a.sfo.must("auto create demo scrub --scrub --volume tank --at @monthly");
+        a.sfo.must("auto run demo scrub");
+        assertThat(a.output("dmesg")).contains("Online verify done").doesNotContain("Out of sync");
+        cluster.awaitReady(a);
+        a.sfo.whenReady("move demo -y");
+        records.writeAndVerify(b);
+    }
+
+    @Test
+    void anOrderlyShutdownIsNoCrash() {
+        serve(Machines.withDisks(64).tools("systemctl"));
+        a.sfo.must("cdp create demo/tank --engine drbd"
+                + Machines.backings(cluster, a.disk().device()));
+        a.sh("dd if=/dev/zero of=" + TANK + "/filler bs=1M count=32 conv=fsync");
+        cluster.awaitReady(a);
+        for (Node member : List.of(a, b)) {
+            member.stopAgentForShutdown();
+            member.cutPower();
+            cluster.start();
+            a.sfo.awaitServing();
+            cluster.awaitReady(a);
+            assertThat(member.output("dmesg"))
+                    .doesNotContain("Online Verify")
+                    .doesNotContainPattern("will sync \\d{5,} KB");
+        }
+
+        // The rest of a shutdown takes longer than the timing rule's window.
+        records.writeAndVerify(a);
+        a.stopAgentForShutdown();
+        Invariants.holdsFor(
+                Duration.ofSeconds(5),
+                "the link outlasts the demotion",
+                () -> b.output("drbdadm", "role", "sfo-demo.tank").contains("Secondary/Secondary"));
+        a.cutPower();
+        b.sfo.whenReady("failover demo -y");
+        records.writeAndVerify(b);
+    }
+
+    @Test
+    void aStalledDiskThatRecoversIsNotDetachedByForce() {
+        serve(Machines.withDisks(32));
+        a.sfo.must("cdp create demo/tank --engine drbd"
+                + Machines.backings(cluster, a.disk().device()));
+        records.writeAndVerify(a);
+        cluster.awaitReady(a);
+        a.disk().hang();
+        a.sh("setsid -f dd if=/dev/zero of=" + TANK + "/stalled count=1 conv=fsync >/dev/null 2>&1");
+        a.sfo.awaitReason("NOT-SERVED");
+        var move = a.sfo.begin("move demo -y --force");
+        Invariants.holdsFor(
+                Duration.ofSeconds(30),
+                "the disk stays attached",
+                () -> a.output("cat", "/proc/drbd").contains("ds:UpToDate/"));
+        a.disk().repair();
+        move.join();
+        b.sfo.awaitServing();
+        records.writeAndVerify(b);
+        cluster.awaitReady(b);
+    }
+}
