@@ -36,13 +36,14 @@ release() {
         sync --file-system "$point"
         while findmnt --mountpoint "$point" >/dev/null && ! umount --recursive "$point"; do sleep 1; done
     fi
-    for minor in $(echo "$devices" | sed -n 's,.*/dev/drbd\([0-9][0-9]*\).*,\1,p'); do
+    # The source of a subvolume ends in brackets. Its device is not ours.
+    for minor in $(echo "$devices " | sed -n 's,.*/dev/drbd\([0-9][0-9]*\) .*,\1,p'); do
         until demote "$minor"; do sleep 1; done
     done
     echo "Released $point"
 }
 
-findmnt --raw --noheadings --nofsroot --output TARGET,FSTYPE,SOURCE | grep "^$root/[^/ ]*/[^/ ]* " | {
+findmnt --raw --noheadings --output TARGET,FSTYPE,SOURCE | grep "^$root/[^/ ]*/[^/ ]* " | {
     while read -r point type source; do
         release "$point" "$type" "$source" &
     done
