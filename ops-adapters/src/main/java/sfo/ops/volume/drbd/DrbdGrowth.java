@@ -12,6 +12,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.Growth;
+import sfo.ops.volume.drbd.kernel.DrbdSuperblock;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
 

@@ -8,6 +8,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.drbd.kernel.DrbdSuperblock;
 import sfo.protocol.model.Volume;
 
 /**

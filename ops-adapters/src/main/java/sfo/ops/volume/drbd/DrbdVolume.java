@@ -17,6 +17,7 @@ import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.disk.DiskErrors;
+import sfo.ops.volume.drbd.kernel.DrbdKernelLog;
 import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;

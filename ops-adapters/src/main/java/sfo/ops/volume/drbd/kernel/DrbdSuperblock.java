@@ -1,4 +1,4 @@
-package sfo.ops.volume.drbd;
+package sfo.ops.volume.drbd.kernel;
 
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
@@ -16,7 +16,7 @@ import sfo.ops.volume.Backing;
  *
  * @param nodeId empty for DRBD 8.4, and before the first attach
  */
-record DrbdSuperblock(long currentUuid, Optional<Integer> nodeId) {
+public record DrbdSuperblock(long currentUuid, Optional<Integer> nodeId) {
     private static final int BLOCK = 4096;
     private static final int UUID_OFFSET = 8;
     private static final int MAGIC_OFFSET = 60;
@@ -26,7 +26,7 @@ record DrbdSuperblock(long currentUuid, Optional<Integer> nodeId) {
     private static final int MAGIC_9 = 0x8374026d;
 
     /** Empty if the disk does not end with DRBD's metadata. */
-    static Optional<DrbdSuperblock> read(Exec exec, Backing disk, Call call) throws HostException {
+    public static Optional<DrbdSuperblock> read(Exec exec, Backing disk, Call call) throws HostException {
         Exec.Output dump = exec.pipe(
                 call,
                 List.of(
@@ -52,7 +52,7 @@ record DrbdSuperblock(long currentUuid, Optional<Integer> nodeId) {
     }
 
     /** Whether this is the generation that {@code drbdadm get-gi} has printed. The lowest bit only records the role. */
-    boolean isOf(String identifiers) {
+    public boolean isOf(String identifiers) {
         return LongStream.of(currentUuid, currentUuid ^ 1)
                 .mapToObj(HexFormat.of().withUpperCase()::toHexDigits)
                 .anyMatch(identifiers::startsWith);

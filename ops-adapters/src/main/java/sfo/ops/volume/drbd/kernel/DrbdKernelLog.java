@@ -1,4 +1,4 @@
-package sfo.ops.volume.drbd;
+package sfo.ops.volume.drbd.kernel;
 
 import java.util.regex.Pattern;
 
@@ -6,14 +6,14 @@ import java.util.regex.Pattern;
  * Finds evidence of a split brain in the kernel log. DRBD's status has none: a resource is also StandAlone after it has
  * come up, after a disconnect, and when its settings differ from the peer's.
  */
-final class DrbdKernelLog {
+public final class DrbdKernelLog {
     private static final String VERDICT = "Split-Brain detected but unresolved";
     private static final Pattern NEW_ATTEMPT = Pattern.compile("StandAlone -> Unconnected|-> Attaching");
 
     private DrbdKernelLog() {}
 
     /** Whether the last attempt to connect found a split brain. A line names the resource, the device or both. */
-    static boolean showsSplitBrain(String log, String resource, String minor) {
+    public static boolean showsSplitBrain(String log, String resource, String minor) {
         Pattern subject =
                 Pattern.compile("\\bdrbd(?: " + Pattern.quote(resource) + "|" + Pattern.quote(minor) + ")[/: ]");
         return log.lines()

@@ -1,4 +1,4 @@
-package sfo.ops.volume.drbd;
+package sfo.ops.volume.drbd.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
