@@ -91,7 +91,7 @@ class ReasonsTest {
                                 "none specified",
                                 "of c",
                                 "eth0",
-                                "sfo group show files"),
+                                "sfo group set files --nic c="),
                         Says.reason("ADAPTER-LACKS", Weight.BLOCKS, "smbd", "on c, run: sfo plugin list"),
                         Says.reason("STARTED-AT-BOOT", Weight.BLOCKS, "/etc/fstab:3: tank"));
     }
