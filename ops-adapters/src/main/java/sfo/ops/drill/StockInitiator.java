@@ -8,6 +8,7 @@ import java.util.function.BiFunction;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.ToolOutput;
 import sfo.ops.iscsi.TargetLogin;
 import sfo.ops.server.GroupServers;
 import sfo.protocol.model.IscsiTarget;
@@ -35,7 +36,7 @@ record StockInitiator(Exec exec, BiFunction<String, String, Path> mountPoints) {
                         secret);
                 if (!output.ok()) {
                     throw new HostException("target " + target.name() + ", LUN " + lun.number() + ": "
-                            + (output.err() + output.out()).strip().replaceAll("\\s+", " "));
+                            + ToolOutput.summary(output.err() + output.out()));
                 }
             }
         }

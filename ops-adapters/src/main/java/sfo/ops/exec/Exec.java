@@ -210,7 +210,7 @@ public final class Exec {
     public String need(Call call, List<String> argv, String stdin) throws HostException {
         Output output = run(call, argv, stdin);
         if (!output.ok()) {
-            String words = (output.err().isBlank() ? output.out() : output.err()).strip();
+            String words = ToolOutput.summary(output.err().isBlank() ? output.out() : output.err());
             throw new HostException(String.join(" ", argv) + " exited with status " + output.exit()
                     + (words.isEmpty() ? "" : ": " + words));
         }
@@ -225,7 +225,7 @@ public final class Exec {
     public void tell(Call call, String... argv) throws HostException {
         String said = need(call, argv);
         if (!said.isEmpty()) {
-            throw new HostException(String.join(" ", argv) + " printed unexpected output: " + said.strip());
+            throw new HostException(String.join(" ", argv) + " printed unexpected output: " + ToolOutput.summary(said));
         }
     }
 

@@ -17,6 +17,7 @@ import sfo.ops.api.StartChecks;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
 import sfo.ops.exec.Systemd;
+import sfo.ops.exec.ToolOutput;
 import sfo.ops.network.Namespace;
 import sfo.ops.network.Network;
 import sfo.ops.server.RunFiles;
@@ -148,7 +149,7 @@ record LinuxStartChecks(
         Exec.Output output = exec.run(call, name, versionOption);
         return NOT_RUNNABLE.contains(output.exit())
                 ? List.of(blocked(
-                        name + " cannot run: " + output.err().strip(),
+                        name + " cannot run: " + ToolOutput.summary(output.err()),
                         "reinstall the package " + debianPackage + " and its libraries"))
                 : List.of();
     }

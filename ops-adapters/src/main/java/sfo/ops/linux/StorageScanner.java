@@ -23,6 +23,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.ToolOutput;
 import sfo.ops.volume.drbd.DrbdStatus;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.SubvolumeTree;
@@ -120,7 +121,8 @@ public final class StorageScanner {
     private List<String> lines(Call call, String owner, String... words) throws HostException {
         Exec.Output output = run(call, owner, words);
         if (!output.ok()) {
-            throw new HostException(String.join(" ", words) + " exited with " + output.exit() + ": " + output.err());
+            throw new HostException(String.join(" ", words) + " exited with " + output.exit() + ": "
+                    + ToolOutput.summary(output.err()));
         }
         return output.out().lines().toList();
     }

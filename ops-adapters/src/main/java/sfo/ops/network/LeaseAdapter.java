@@ -12,6 +12,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.ToolOutput;
 import sfo.ops.network.nft.LeaseElements;
 import sfo.ops.network.packet.Libc;
 import sfo.protocol.model.FailoverInterface;
@@ -92,7 +93,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         if (!made.ok()) {
             throw new HostException(
                     "cannot create the isolation lease on " + slot + " in " + host + ": "
-                            + made.err().strip()
+                            + ToolOutput.summary(made.err())
                             + "; use Linux 5.16 or newer with CONFIG_NETFILTER_EGRESS (see: uname -r), or create the group without --lease");
         }
         // Verify the rules, because their absence would go unnoticed until a partition.
@@ -114,7 +115,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         // A successful removal prints nothing.
         if (!gone.out().isEmpty() || (!gone.ok() && !isMissing(gone))) {
             throw new HostException("failed to remove the isolation lease on " + resource.slot() + " in " + host
-                    + ": nft: " + (gone.err() + gone.out()).strip());
+                    + ": nft: " + ToolOutput.summary(gone.err() + gone.out()));
         }
     }
 

@@ -17,6 +17,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Exec.Output;
+import sfo.ops.exec.ToolOutput;
 import sfo.ops.exec.Tools;
 
 /**
@@ -136,7 +137,7 @@ final class IscsiSessions {
         Output output = exec.run(call, argv, "");
         if (!output.ok() && output.exit() != fine) {
             throw new HostException(String.join(" ", argv) + " exited with " + output.exit() + ": "
-                    + (output.out() + output.err()).strip());
+                    + ToolOutput.summary(output.out() + output.err()));
         }
         return output;
     }

@@ -15,6 +15,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Exec.Output;
+import sfo.ops.exec.ToolOutput;
 import sfo.ops.exec.Tools;
 
 /**
@@ -289,7 +290,7 @@ final class Reservations {
         if (!output.ok()) {
             throw new HostException("cannot determine the reservation of " + device + ": " + TOOL + " exited with "
                     + output.exit() + (output.exit() == CONFLICT ? " (reserved by another host)" : "") + ": "
-                    + (output.out() + output.err()).strip());
+                    + ToolOutput.summary(output.out() + output.err()));
         }
         return output.out();
     }

@@ -1,0 +1,51 @@
+package sfo.ops.exec;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Shortens a failed command's output for a message. */
+public final class ToolOutput {
+    /** Some tools name the cause first, and others last. */
+    private static final int LINES_AT_EACH_END = 3;
+
+    private static final int LINE_LENGTH = 400;
+
+    /** One line with each of these is always kept, because callers choose their advice by them. */
+    private static final List<String> CAUSES = List.of("No space left", "permission denied");
+
+    /** nft reports an error for every rule of a script: its position, the error, the rule, and a line of markers. */
+    private static final Pattern NFT_CONTEXT = Pattern.compile("(?m)^/dev/stdin:[\\d:-]+ |^.*\\n[ \\t~]*+\\^[ ~^]*$");
+
+    private ToolOutput() {}
+
+    /** One line with the first and the last distinct lines of the output. */
+    public static String summary(String output) {
+        List<String> lines = new ArrayList<>(NFT_CONTEXT
+                .matcher(output)
+                .replaceAll("")
+                .lines()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty())
+                .distinct()
+                .map(ToolOutput::shortened)
+                .toList());
+        if (lines.size() > 2 * LINES_AT_EACH_END + CAUSES.size()) {
+            List<String> middle = lines.subList(LINES_AT_EACH_END, lines.size() - LINES_AT_EACH_END);
+            int before = middle.size();
+            middle.retainAll(CAUSES.stream()
+                    .flatMap(cause ->
+                            middle.stream().filter(line -> line.contains(cause)).limit(1))
+                    .toList());
+            middle.add("[" + (before - middle.size()) + " lines omitted]");
+        }
+        return String.join("; ", lines);
+    }
+
+    /** Keeps the end too, where the error follows a long path. */
+    private static String shortened(String line) {
+        return line.length() <= LINE_LENGTH
+                ? line
+                : line.substring(0, LINE_LENGTH / 2) + "…" + line.substring(line.length() - LINE_LENGTH / 2);
+    }
+}
