@@ -839,6 +839,7 @@ enum Mutation {
                 s.ordinal(),
                 s.definition().map(change),
                 s.claim(),
+                s.movedTo(),
                 s.conflict(),
                 s.servingSaga(),
                 s.servingBoot(),

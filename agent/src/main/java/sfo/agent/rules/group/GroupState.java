@@ -20,6 +20,7 @@ import sfo.protocol.model.ReplicaRecord;
  * One appliance's stored state for one group.
  *
  * @param claim the highest known claim
+ * @param movedTo the appliance that last got the group by a handover, unless it has since taken it by a failover
  * @param conflict another claim of the same generation, until an operator resolves it
  * @param servingSaga the saga whose steps are in effect here, while this appliance serves the group
  * @param servingBoot the identity of the boot in which that saga began
@@ -43,6 +44,7 @@ public record GroupState(
         long ordinal,
         Optional<GroupDefinition> definition,
         Claim claim,
+        String movedTo,
         Optional<Claim> conflict,
         Optional<String> servingSaga,
         String servingBoot,
@@ -62,10 +64,14 @@ public record GroupState(
         ReplicaRecord replicas,
         boolean replicasSettled,
         boolean destroyed) {
+    /** Begins the stored reason of a claim that was received in a handover. Released journals contain it. */
+    public static final String HANDOVER_PERMITTED = "handover permitted by ";
+
     public static final GroupState EMPTY = new GroupState(
             0,
             Optional.empty(),
             Claim.NONE,
+            "",
             Optional.empty(),
             Optional.empty(),
             "",
@@ -103,6 +109,7 @@ public record GroupState(
             next.skipped = SkipRules.remaining(e.definition(), skipped);
         } else if (event instanceof GroupEvent.ClaimKnown e) {
             next.claim = e.claim();
+            next.movedTo = movedToAfter(e);
             next.skipped = e.claim().appliance().equals(claim.appliance()) ? skipped : List.of();
             next.conflict = Optional.empty();
         } else if (event instanceof GroupEvent.ConflictFound e) {
@@ -164,6 +171,20 @@ public record GroupState(
         return next.state();
     }
 
+    private String movedToAfter(GroupEvent.ClaimKnown event) {
+        String owner = event.claim().appliance();
+        if (event.claim().isCeded() || event.why().startsWith(HANDOVER_PERMITTED)) {
+            return owner;
+        }
+        boolean takesOver = !owner.equals(claim.appliance()) && !event.claim().isGivenBack();
+        return takesOver && owner.equals(movedTo) ? "" : movedTo;
+    }
+
+    /** Whether the active appliance got the group by a handover. Only that appliance knows it reliably. */
+    public boolean wasMoved() {
+        return !claim.isNone() && movedTo.equals(claim.appliance());
+    }
+
     private static <V> Map<String, V> with(Map<String, V> map, String key, V value) {
         Map<String, V> more = new HashMap<>(map);
         more.put(key, value);
@@ -181,6 +202,7 @@ public record GroupState(
         private long ordinal;
         private Optional<GroupDefinition> definition;
         private Claim claim;
+        private String movedTo;
         private Optional<Claim> conflict;
         private Optional<String> servingSaga;
         private String servingBoot;
@@ -205,6 +227,7 @@ public record GroupState(
             ordinal = from.ordinal;
             definition = from.definition;
             claim = from.claim;
+            movedTo = from.movedTo;
             conflict = from.conflict;
             servingSaga = from.servingSaga;
             servingBoot = from.servingBoot;
@@ -236,6 +259,7 @@ public record GroupState(
                     ordinal,
                     definition,
                     claim,
+                    movedTo,
                     conflict,
                     servingSaga,
                     servingBoot,

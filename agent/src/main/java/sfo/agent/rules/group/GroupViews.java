@@ -107,11 +107,6 @@ public final class GroupViews {
                 reasons.stream()
                         .filter(reason -> !ReasonCode.NFS_GRACE.isOf(reason))
                         .toList());
-        boolean handedOver = k.state().claim().isCeded()
-                || k.saga()
-                        .flatMap(SagaState::opened)
-                        .filter(opened -> opened.kind() == SagaEvent.Kind.HAND_OVER)
-                        .isPresent();
         return new Views.GroupView(
                 definition,
                 state,
@@ -141,7 +136,7 @@ public final class GroupViews {
                 operation,
                 Optional.empty(),
                 Optional.ofNullable(k.health().get(k.state().claim().appliance())),
-                state == GroupState.FAILED_OVER && handedOver);
+                state == GroupState.FAILED_OVER && k.state().wasMoved());
     }
 
     /** The faults that the members' health probes have found. */

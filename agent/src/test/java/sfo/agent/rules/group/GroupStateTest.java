@@ -63,6 +63,23 @@ class GroupStateTest {
     }
 
     @Test
+    void remembersAMoveUntilTheApplianceTakesTheGroupByFailover() {
+        assertThat(SERVES.wasMoved()).isFalse();
+        GroupState moved = claimed(SERVES, claim(3, "a"), "handover permitted by b");
+        assertThat(moved.wasMoved()).isTrue();
+        assertThat(claimed(moved, claim(4, "a"), "resumed by root").wasMoved()).isTrue();
+
+        GroupState left = claimed(moved, claim(4, "b"), "handed over");
+        assertThat(claimed(left, Claim.givenBack(5, "a", "id"), "").wasMoved()).isTrue();
+        assertThat(claimed(left, claim(5, "a"), "failover from b").wasMoved()).isFalse();
+        assertThat(claimed(SERVES, Claim.ceded(3, "a", "id"), "").wasMoved()).isTrue();
+    }
+
+    private static GroupState claimed(GroupState from, Claim claim, String why) {
+        return then(from, n -> new GroupEvent.ClaimKnown(n, claim, why, NOON));
+    }
+
+    @Test
     void aClaimEndsAConflictAndNothingElse() {
         GroupState next = then(SERVES, n -> new GroupEvent.ClaimKnown(n, claim(3, "a"), "", NOON));
         assertThat(next.conflict()).isEmpty();

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.lease.LeaseMachine;
@@ -106,7 +107,7 @@ public final class HandoverReceiver {
         String giver = permit.from();
         memory = new ReceiverMemory(memory.request(), Optional.of(giver));
         context.storeIfNewer(permit.definition());
-        claims.store(permit.claim(), "handover permitted by " + giver);
+        claims.store(permit.claim(), GroupState.HANDOVER_PERMITTED + giver);
         lease.onPermit(validUntil);
         Operator by = permit.movedBy()
                 .map(it -> new Operator(
