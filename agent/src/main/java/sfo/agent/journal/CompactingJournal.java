@@ -17,15 +17,17 @@ import scala.collection.immutable.Seq;
 import scala.concurrent.Future;
 import scala.runtime.BoxedUnit;
 import scala.util.Try;
+import sfo.agent.rules.group.GroupState;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.events.SagaEvent;
 
-/** Akka's LevelDB journal, which also compacts an entity after a number of edits. */
+/** Akka's LevelDB journal, which also compacts an entity after a number of edits and removes old operations. */
 @SuppressWarnings("deprecation") // The LevelDB journal is a requirement; see ADR 0004.
 public final class CompactingJournal extends LeveldbJournal {
     private static final Logger LOG = LoggerFactory.getLogger(CompactingJournal.class);
 
     private final Map<String, Integer> edits = new HashMap<>();
+    private final OldOperations oldOperations = new OldOperations();
 
     /**
      * Akka replays on other threads, and closes the database without waiting for them. The native library then reads
@@ -50,6 +52,10 @@ public final class CompactingJournal extends LeveldbJournal {
             if (edit && edits.merge(write.persistenceId(), 1, Integer::sum) > Compaction.THRESHOLD) {
                 edits.remove(write.persistenceId());
                 compact(write.persistenceId());
+            }
+            if (write.highestSequenceNr() > 2 * GroupState.HISTORY
+                    && write.payload().exists(stored -> stored.payload() instanceof GroupEvent.OperationEnded)) {
+                removeOldOperations(write.persistenceId());
             }
         }
         return written;
@@ -94,6 +100,14 @@ public final class CompactingJournal extends LeveldbJournal {
             Compaction.run(leveldb(), entity, entity);
         } catch (IOException | RuntimeException e) {
             LOG.warn("cannot compact the journal of {}; it is unchanged", persistenceId, e);
+        }
+    }
+
+    private void removeOldOperations(String group) {
+        try {
+            oldOperations.remove(leveldb(), numericId(group), this::numericId);
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("cannot remove the old operations of {} from the journal", group, e);
         }
     }
 }

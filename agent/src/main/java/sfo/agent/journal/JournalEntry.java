@@ -40,6 +40,10 @@ final class JournalEntry {
     }
 
     int entity() {
+        return entityOf(key);
+    }
+
+    static int entityOf(byte[] key) {
         return ByteBuffer.wrap(key).getInt();
     }
 

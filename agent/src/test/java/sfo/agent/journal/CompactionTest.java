@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -132,6 +133,27 @@ class CompactionTest {
         assertThat(state.skipped()).containsExactly("nfs:home");
         assertThat(state.abstains()).isEqualTo(gap);
         assertThat(replayed).hasSizeLessThan(whileRunning ? 2 * Compaction.THRESHOLD + 12 : 12);
+    }
+
+    @Test
+    void sagasOutsideTheHistoryAreRemovedUnlessTheyServe() {
+        Journal.check(data, "a", false);
+        List<SagaEvent> saga = List.of(new SagaEvent.Checkpointed(1, Map.of(), Sample.NOON));
+        IntStream.rangeClosed(1, 3).forEach(number -> store(STOCK, "saga-files-" + number, saga));
+        List<GroupEvent> events = new ArrayList<>(List.of(new GroupEvent.Serving(1, "files-1", "boot", Sample.NOON)));
+        for (int number = 1; number <= GroupState.HISTORY + 2; number++) {
+            events.add(new GroupEvent.OperationOpened(
+                    events.size() + 1L, "files-" + number, Optional.empty(), Sample.NOON));
+            events.add(new GroupEvent.OperationEnded(events.size() + 1L, "files-" + number, "DONE", Sample.NOON));
+        }
+
+        assertThat(compacted(true, "group-files", events)).isEqualTo(events);
+
+        assertThat(groupState(events).history()).startsWith("files-3");
+        assertThat(Journal.check(data, "a", false)).isEmpty();
+        assertThat(store(STOCK, "saga-files-1", List.of())).isEqualTo(saga);
+        assertThat(store(STOCK, "saga-files-2", List.of())).isEmpty();
+        assertThat(store(STOCK, "saga-files-3", List.of())).isEqualTo(saga);
     }
 
     private static GroupState groupState(List<? extends StoredEvent> events) {

@@ -67,6 +67,9 @@ public record GroupState(
     /** Begins the stored reason of a claim that was received in a handover. Released journals contain it. */
     public static final String HANDOVER_PERMITTED = "handover permitted by ";
 
+    /** The number of operations whose sagas stay in the journal. */
+    public static final int HISTORY = 500;
+
     public static final GroupState EMPTY = new GroupState(
             0,
             Optional.empty(),
@@ -297,6 +300,11 @@ public record GroupState(
      */
     public boolean mayWriteAlone() {
         return replicas.isOutdated() && replicasSettled;
+    }
+
+    /** The most recent operations, oldest first. */
+    public List<String> history() {
+        return operations.subList(Math.max(0, operations.size() - HISTORY), operations.size());
     }
 
     public long version() {

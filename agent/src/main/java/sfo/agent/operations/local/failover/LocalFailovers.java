@@ -167,7 +167,7 @@ public final class LocalFailovers implements FailoverOperations {
             for (GroupViews.Known s : all) {
                 String name = s.state().definition().map(GroupDefinition::name).orElse("");
                 if (group.isEmpty() || group.get().equals(name)) {
-                    for (String saga : s.state().operations()) {
+                    for (String saga : s.state().history()) {
                         CompletableFuture<Views.SagaView> view = new CompletableFuture<>();
                         part.registry().tell(new Groups.ToMember(name, new GroupMember.ShowSaga(saga, view)));
                         sagas.add(view.thenApply(List::of));
