@@ -27,6 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.startup.NativeLibraries;
 import sfo.agent.startup.StartRefused;
+import sfo.ops.exec.Durable;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.events.StoredEvent;
@@ -44,6 +45,9 @@ public final class Journal {
 
     /** Follows a witness's name in the OWNER file. */
     private static final String ONLY_VOTES = " only votes";
+
+    /** Names the safety copy until a repair has succeeded. */
+    private static final String REPAIRING = "REPAIRING";
 
     private final Path data;
     private final Path folder;
@@ -128,6 +132,7 @@ public final class Journal {
         if (found.isPresent()) {
             repair(found.get());
         }
+        Durable.delete(folder.resolve(REPAIRING));
     }
 
     private Optional<Exception> damage() {
@@ -231,8 +236,15 @@ public final class Journal {
         }
     }
 
-    private void repair(Exception found) throws IOException {
-        Instant now = Instant.now();
+    /** Reuses the copy of an unsuccessful repair, because systemd restarts the agent every second. */
+    private Path safetyCopy(Exception found, Instant now) throws IOException {
+        Path marker = folder.resolve(REPAIRING);
+        if (Files.exists(marker)) {
+            Path earlier = data.resolve(Files.readString(marker));
+            if (Files.exists(earlier.resolve("OWNER"))) {
+                return earlier;
+            }
+        }
         Path copy = data.resolve("journal.damaged-" + STAMP.format(now));
         log.error(
                 "the journal in {} is damaged ({}); copying it to {} and repairing it",
@@ -249,6 +261,13 @@ public final class Journal {
                             + ". Free space on the disk of " + data + ", then start the agent again",
                     e);
         }
+        durable(marker, String.valueOf(copy.getFileName()));
+        return copy;
+    }
+
+    private void repair(Exception found) throws IOException {
+        Instant now = Instant.now();
+        Path copy = safetyCopy(found, now);
         // Record the damage first, so that a crash during the repair cannot hide it.
         durable(
                 data.resolve("journal.repaired"),
