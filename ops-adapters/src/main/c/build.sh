@@ -13,7 +13,7 @@ for source in "${0%/*}"/*.c; do
     gcc -std=gnu11 -O2 -Wall -Wextra -Werror -U_FORTIFY_SOURCE -fstack-protector-strong -fPIC -shared -s \
         -Wl,-z,relro,-z,now -o "$1/${name%.c}.so" "$source"
 done
-for program in backing-guard flush-time volume-probe; do
+for program in backing-guard flush-time log-limit volume-probe; do
     gcc -std=gnu11 -O2 -Wall -Wextra -Werror -fstack-protector-strong -fPIE -pie -s \
         -Wl,-z,relro,-z,now -o "$1/$program" "${0%/*}/programs/$program.c"
 done

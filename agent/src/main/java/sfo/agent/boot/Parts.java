@@ -48,6 +48,7 @@ final class Parts {
                 groups,
                 join,
                 new ControlPart(operations),
+                new LogLimitPart(host),
                 new MonitoringPart(monitor, sync, actions, operations),
                 new ShutdownHandover(host, operations));
     }

@@ -43,7 +43,7 @@ public final class HostDump {
 
     private static final Pattern NAMESPACE = Pattern.compile("(?<=\\[net:\\[)\\d+");
 
-    private static final Pattern PASSING = Pattern.compile("(sleep|ps|cat|nsenter|java|sfo-probe)");
+    private static final Pattern PASSING = Pattern.compile("(sleep|ps|cat|nsenter|java|sfo-probe|sfo-log-limit)");
 
     private static final Pattern CLAIM = Pattern.compile("\\d+-[ab]-[0-9a-f-]{6,}");
     private static final Pattern CLAIM_JSON = Pattern.compile("\"(claim|exportClaim)\":\\{[^}]*}");

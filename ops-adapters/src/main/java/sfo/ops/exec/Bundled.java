@@ -13,6 +13,7 @@ import sfo.ops.api.HostException;
 public final class Bundled {
     public static final Bundled BACKING_GUARD = new Bundled("backing-guard");
     public static final Bundled FLUSH_TIME = new Bundled("flush-time");
+    public static final Bundled LOG_LIMIT = new Bundled("log-limit");
     public static final Bundled VOLUME_PROBE = new Bundled("volume-probe");
     public static final Bundled HOLD_ERRORS = new Bundled("hold-errors.so");
 

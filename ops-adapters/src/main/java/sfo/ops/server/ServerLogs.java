@@ -7,13 +7,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import sfo.ops.api.HostException;
 
-/** Quotes a server's logs in error messages. The logs themselves are removed when the server is stopped. */
+/** Reads a server's logs. They are removed when the server is stopped. */
 public final class ServerLogs {
     private static final int BYTES = 64 << 10;
     private static final int LINES = 3;
@@ -41,6 +44,30 @@ public final class ServerLogs {
             }
         }
         return quotes.isEmpty() ? "the server logged nothing" : String.join("; ", quotes);
+    }
+
+    /** Appends a unique line for {@link #since}. An offset would not do, because a long log loses its beginning. */
+    public static String mark(Path log) throws HostException {
+        String mark = "sfo: request " + UUID.randomUUID() + "\n";
+        try {
+            Files.writeString(log, mark, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        } catch (IOException e) {
+            throw new HostException("cannot write " + log + ": " + e.getMessage(), e);
+        }
+        return mark;
+    }
+
+    /** What the server has logged after the mark. */
+    public static String since(String mark, Path log) throws HostException {
+        String text = RunFiles.read(log);
+        int at = text.indexOf(mark);
+        if (at < 0) {
+            // A read while the log is being shortened can end before the mark.
+            RunFiles.pause(Duration.ofMillis(100));
+            text = RunFiles.read(log);
+            at = text.indexOf(mark);
+        }
+        return at < 0 ? text : text.substring(at + mark.length());
     }
 
     /** Reads only the end of a log, which can be larger than the agent's heap. */

@@ -57,5 +57,8 @@ if [ -n "$forget" ]; then
     set +f
 fi
 mount -n -a -T "$mounts"
+# Unless the host collects core files in one place, Samba would leave one in /run for each crash.
+# shellcheck disable=SC3045  # dash, bash and BusyBox have this option
+grep -qs '^[/|@]' /proc/sys/kernel/core_pattern || ulimit -c 0
 echo $$ >"$begun"
 exec "$@"

@@ -19,12 +19,14 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.ToolOutput;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.FlushRules;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
+import sfo.ops.server.ServerLogs;
 import sfo.ops.server.ShareDirectories;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
@@ -165,7 +167,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         if (!durable.ok()) {
             call.progress()
                     .accept("cannot enable synchronous directory updates on " + state + ": "
-                            + durable.err().strip());
+                            + ToolOutput.summary(durable.err()));
         }
     }
 
@@ -250,7 +252,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     /** Reloads the file. It must list every export, because a reload drops those that were added over D-Bus. */
     private Call reload(Server server, String config, Call call) throws HostException {
         Path log = server.file("ganesha.log");
-        int read = RunFiles.read(log).length();
+        String mark = ServerLogs.mark(log);
         RunFiles.write(server.file(CONF), config);
         for (ProcessHandle process : servers.processes(server)) {
             if (RunFiles.read(Path.of("/proc/" + process.pid() + "/comm")).startsWith("ganesha")) {
@@ -258,12 +260,11 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             }
         }
         GroupServers.Condition reloaded = () -> {
-            String text = RunFiles.read(log);
-            String news = text.substring(Math.min(read, text.length()));
+            String news = ServerLogs.since(mark, log);
             boolean complete = news.contains("Reread exports complete");
             if (!complete && news.contains("Error while parsing")) {
-                throw new HostException(
-                        "the NFS server of " + server.group() + " rejected the export configuration: " + news);
+                throw new HostException("the NFS server of " + server.group() + " rejected the export configuration: "
+                        + ToolOutput.summary(news));
             }
             return complete;
         };

@@ -28,6 +28,14 @@ public final class FailedRequests {
     /** The trace events for error replies. It is a pattern because their names differ between versions of QEMU. */
     public static final String TRACE = "nbd_co_send_*_error";
 
+    /** Shell patterns for the lines that must stay when the log is shortened, because the agent may not have read them. */
+    public static final List<String> EVIDENCE = List.of(
+            "*nbd_co_send_*'writing to file failed'*",
+            "*nbd_co_send_*'flush failed'*",
+            "*reading from file failed: [!P]*",
+            "*holding error * of a read*",
+            "*holding error * of a write*");
+
     private static final Pattern WRITE =
             Pattern.compile("nbd_co_send_\\w+_error .*error = (\\d+) .*'(?:writing to file|flush) failed'");
     /**

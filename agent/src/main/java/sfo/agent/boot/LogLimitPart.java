@@ -1,0 +1,29 @@
+package sfo.agent.boot;
+
+import akka.actor.typed.javadsl.ActorContext;
+import org.slf4j.LoggerFactory;
+import sfo.agent.runtime.AgentContext;
+import sfo.agent.runtime.Part;
+import sfo.ops.api.Host;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.linux.LinuxHost;
+import sfo.ops.linux.LogLimit;
+
+/** Starts the process that limits the logs of a real appliance's servers. The agent also works without it. */
+record LogLimitPart(Host host) implements Part {
+    @Override
+    public void open(AgentContext agent) {
+        try {
+            if (host instanceof LinuxHost) {
+                LogLimit.start(new Exec(), agent.settings().run());
+            }
+        } catch (HostException e) {
+            LoggerFactory.getLogger(LogLimitPart.class)
+                    .warn("Cannot limit the size of the servers' logs: {}", e.getMessage());
+        }
+    }
+
+    @Override
+    public void start(ActorContext<?> context, AgentContext agent) {}
+}

@@ -1,0 +1,37 @@
+package sfo.ops.linux;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.qemu.daemon.FailedRequests;
+
+/** Starts {@code log-limit.c} for the logs of servers and mirror daemons. Like them, it outlives the agent. */
+public final class LogLimit {
+    /** A search of the whole run directory would enter mounts, which can hang or hold users' files. */
+    private static final List<String> LOGS = List.of("log-limit.log", "servers/*/*/*.log", "mirror/mirror/*/*.log");
+
+    private LogLimit() {}
+
+    /** Replaces the process that an earlier agent started for this run directory. */
+    public static void start(Exec exec, Path runDirectory) throws HostException {
+        Path run = runDirectory.toAbsolutePath();
+        try {
+            Files.createDirectories(run);
+        } catch (IOException e) {
+            throw new HostException("cannot create " + run + ": " + e.getMessage(), e);
+        }
+        String literal = run.toString().replaceAll("[*?\\[\\\\]", "\\\\$0");
+        List<String> argv = new ArrayList<>(
+                List.of(Bundled.LOG_LIMIT.path(), run.resolve("log-limit.pid").toString()));
+        LOGS.forEach(logs -> argv.add(literal + "/" + logs));
+        argv.add("--");
+        argv.addAll(FailedRequests.EVIDENCE);
+        exec.daemon(argv, Map.of(), run.resolve("log-limit.log"));
+    }
+}
