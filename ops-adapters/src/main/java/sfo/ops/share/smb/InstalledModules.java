@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import sfo.ops.api.Lack;
 
 /** Finds Samba's VFS modules and features on this host, without starting a process. */
@@ -69,6 +70,16 @@ public final class InstalledModules {
         return has(PreviousVersions.MODULE) && SmbOptions.MODULES.stream().allMatch(InstalledModules::has)
                 ? List.of()
                 : List.of(new Lack("Samba's VFS modules", "apt-get install samba-vfs-modules"));
+    }
+
+    /** The directories from which a running server loads modules. */
+    static List<String> directories(boolean domainMember) {
+        return DIRECTORIES.stream()
+                .map(Path::of)
+                .flatMap(vfs -> domainMember ? Stream.of(vfs, vfs.resolveSibling("idmap")) : Stream.of(vfs))
+                .filter(Files::isDirectory)
+                .map(Path::toString)
+                .toList();
     }
 
     static boolean has(String module) {

@@ -198,6 +198,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (config.contains(PersistentHandles.GLOBAL)) {
             exec.need(call, inView(server, PersistentHandles.prepareMtab(servers, server, resource)), "");
         }
+        exec.need(call, inView(server, pinModules(server, config)), "");
         Path conf = server.file(CONF);
         RunFiles.write(conf, ConfChange.withResets(config, RunFiles.read(conf)));
         exec.tell(call, "smbcontrol", "-s", conf.toString(), "all", "reload-config");
@@ -237,8 +238,8 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         SmbConf.write(server, config);
         FlushRules.install(server, config);
         List<Preload> libraries = new ArrayList<>(List.of(Preload.DRAIN_CLIENTS, Preload.LINUX_HANDLES));
-        List<String> command =
-                new ArrayList<>(DomainMember.isOne(config) ? DomainMember.script(servers, server, "serve") : List.of());
+        List<String> command = new ArrayList<>(pinModules(server, config));
+        command.addAll(DomainMember.isOne(config) ? DomainMember.script(servers, server, "serve") : List.of());
         if (config.contains(PersistentHandles.GLOBAL)) {
             PersistentHandles.linkDatabases(server, resource);
 
@@ -262,6 +263,15 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
             GuestOwner.map(exec, server, rest);
         }
         RunFiles.write(server.file(LOADED), config);
+    }
+
+    /** The command that keeps a package update from replacing the server's modules. Another command may follow it. */
+    private List<String> pinModules(Server server, String config) throws HostException {
+        List<String> command = new ArrayList<>(
+                List.of("/bin/sh", servers.script("pin-modules.sh", server).toString()));
+        command.addAll(InstalledModules.directories(DomainMember.isOne(config)));
+        command.add("--");
+        return command;
     }
 
     /** Wraps a command to run in the mount namespace of the running server. */
