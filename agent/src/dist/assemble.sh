@@ -70,7 +70,7 @@ install_program "$tree"
 collect_licences "$tree/lib"
 install_manual "$tree"
 install_help "$tree/share"
-cp -r systemd "$tree/agent"
+cp -r systemd needrestart.conf "$tree/agent"
 link_runtime "$tree"
 pack "target/$name-$version-linux-amd64.tar.gz" "$dist" --gzip "$name-$version"
 
@@ -83,6 +83,7 @@ mkdir -p "$deb/usr/bin" "$deb/etc/sfo" "$deb/lib/systemd"
 cp -r systemd "$deb/lib/systemd/system"
 sed -i "s|/opt/sfo/bin/sfo |/usr/bin/sfo |; s|/opt/sfo/bin/|/usr/lib/sfo/bin/|; s|/opt/sfo/|/usr/share/doc/$name/|" \
     "$deb"/lib/systemd/system/*.service
+install -D -m 644 needrestart.conf "$deb/etc/needrestart/conf.d/$name.conf"
 cp src/dist/copyright "$doc"
 gzip -9n >"$doc/changelog.gz" <<CHANGELOG
 $name ($version) stable; urgency=medium

@@ -81,6 +81,7 @@ class PackageIT extends ContainerScenario {
         long agent = AgentUnit.pid(b);
         b.sh("dpkg --unpack /mnt/next.deb; dpkg --purge simple-failover; dpkg --install /mnt/next.deb");
         assertThat(AgentUnit.pid(b)).as("the agent in /opt/sfo").isEqualTo(agent);
+        b.sh("cd /etc/needrestart/conf.d; cmp sfo.conf simple-failover.conf");
         awaitWriteOn(a);
 
         b.sh(ManualPage.read("operate/upgrading.md").section("From /opt/sfo").script());

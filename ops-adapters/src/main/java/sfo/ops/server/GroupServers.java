@@ -211,6 +211,10 @@ public final class GroupServers {
         unit.add("--property=OOMPolicy=continue");
         // Units stop in reverse order. At a system shutdown, the agent closes the address before the server stops.
         unit.add("--property=Before=sfo-agent.service");
+        // Only the agent can start a server with its targets and its clients' state. needrestart skips such a unit.
+        unit.add("--property=RefuseManualStop=yes");
+        // tgtd ignores SIGTERM. Without an agent, it would delay a shutdown by 90 s.
+        unit.add("--property=TimeoutStopSec=2s");
         unit.addAll(List.of("--setenv=LC_ALL=C", "--"));
         unit.addAll(argv);
         return unit;
