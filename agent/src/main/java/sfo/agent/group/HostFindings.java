@@ -27,6 +27,7 @@ import sfo.agent.rules.readiness.HostRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.UserAccounts;
+import sfo.ops.linux.UpdateFindings;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
@@ -53,6 +54,8 @@ final class HostFindings {
                         () -> volumes(group, call),
                         () -> around.host().probeDisks(group, served),
                         () -> users(group, call),
+                        () -> UpdateFindings.ofAgent(around.self()),
+                        () -> around.host().probeUpdates(group),
                         () -> around.host().probeUnits(group, call),
                         () -> served || !group.members().contains(around.self())
                                 ? List.of()

@@ -21,8 +21,13 @@ abstract class ContainerScenario extends Scenario {
 
     /** Boots a and b, which have only the packages that the page names. A third version adds a witness without power. */
     final void open(String path, int... debianVersions) {
-        page = ManualPage.read(path);
-        create(ContainerNode.cluster(page.packages(), debianVersions).groupName("g1"));
+        ManualPage manual = ManualPage.read(path);
+        open(manual, manual.packages(), debianVersions);
+    }
+
+    final void open(ManualPage manual, String packages, int... debianVersions) {
+        page = manual;
+        create(ContainerNode.cluster(packages, debianVersions).groupName("g1"));
         cluster.members().forEach(Node::boot);
     }
 

@@ -130,6 +130,11 @@ public interface Host {
         return "the NFS server of " + group + " is not waiting for any client";
     }
 
+    /** The group's processes on this host that still run code which a package update has replaced. */
+    default List<Reason> probeUpdates(GroupDefinition group) throws HostException {
+        return List.of();
+    }
+
     /** What would keep the group's systemd units from starting on this host. */
     default List<Reason> probeUnits(GroupDefinition group, Call call) throws HostException {
         return group.units().stream()

@@ -474,6 +474,11 @@ public final class LinuxHost implements Host, AutoCloseable {
     }
 
     @Override
+    public List<Reason> probeUpdates(GroupDefinition group) throws HostException {
+        return UpdateFindings.ofGroup(settings.appliance(), group, ownMirror);
+    }
+
+    @Override
     public List<Reason> probeUnits(GroupDefinition group, Call call) throws HostException {
         List<Reason> found = new ArrayList<>();
         for (String unit : group.units()) {

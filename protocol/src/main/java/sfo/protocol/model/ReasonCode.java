@@ -380,6 +380,11 @@ public enum ReasonCode {
             "The agent's data directory is full or read-only",
             "Free space, or stop the agent and remount",
             Weight.BLOCKS),
+    CODE_REPLACED(
+            Area.HOST,
+            "The agent, a server, a unit or a mirror daemon still runs code that a [package update](../operate/upgrading.md#package-updates) has replaced",
+            "Move the group, or restart the agent, as the message says",
+            Weight.WARNS),
     GATE_MISSING(
             Area.HOST,
             "The agent cannot load or store the [address gate](../operate/network.md#the-gate)",

@@ -65,4 +65,4 @@ echo $$ >"$cgroup/cgroup.procs"
 export SYSTEMD_NSPAWN_API_VFS_WRITABLE=network SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1
 exec systemd-nspawn --quiet --boot --register=no --keep-unit --link-journal=no --resolv-conf=off --machine="$name" \
     --directory=root --network-namespace-path=/proc/1/ns/net --capability=CAP_NET_ADMIN,CAP_IPC_LOCK \
-    --system-call-filter=pidfd_getfd --bind=/dev/fuse --bind="${home%/*}:/mnt:norbind" "$@" </dev/null
+    --system-call-filter='pidfd_getfd open_by_handle_at' --bind=/dev/fuse --bind="${home%/*}:/mnt:norbind" "$@" </dev/null

@@ -154,6 +154,9 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
                     inUse ? resource.volume().withBytes(record.volume().bytes()) : side.neverShrunk(resource.volume());
             side.save((record.role() == Role.PRIMARY ? again(side, record, claim) : promoted(side, record, resource))
                     .of(volume));
+            if (record.role() != Role.PRIMARY && side.coreDaemon.hasWorkingUpdate(call)) {
+                side.coreDaemon.end(call); // Nothing uses it at this moment, and it is started again below.
+            }
             if (equalToReplica) {
                 mirror.startCore(side, volume, call);
                 if (!side.protection.needsComparison()) {

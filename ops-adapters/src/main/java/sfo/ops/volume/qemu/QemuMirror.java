@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -569,6 +570,14 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     @Override
     public void close() {
         sides.close();
+    }
+
+    /** The process IDs of the group's running storage daemons. */
+    public List<Long> daemons(String group) {
+        return sides.of(group)
+                .flatMap(side -> Stream.of(side.coreDaemon, side.front.daemon))
+                .flatMap(daemon -> daemon.pid().stream().boxed())
+                .toList();
     }
 
     /** Runs the work with the volume locked. */

@@ -82,9 +82,13 @@ final class QemuVolumes implements AutoCloseable {
         });
     }
 
+    Stream<QemuVolume> of(String group) {
+        return sides.values().stream().filter(side -> side.group.equals(group));
+    }
+
     /** The other volumes of its group. */
     Stream<QemuVolume> others(QemuVolume side) {
-        return sides.values().stream().filter(other -> other != side && other.group.equals(side.group));
+        return of(side.group).filter(other -> other != side);
     }
 
     GroupConsistency instant() {

@@ -27,6 +27,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
 import sfo.ops.exec.PidFile;
 import sfo.ops.exec.ProcFs;
+import sfo.ops.exec.ReplacedCode;
 
 /**
  * One qemu-storage-daemon process. It runs in its own session, never as a child of the agent. It is found again through
@@ -86,6 +87,20 @@ public final class StorageDaemon {
     /** The process ID, if the daemon is running. */
     public OptionalLong pid() {
         return identity.pid();
+    }
+
+    /** Whether a package update has replaced its program or one of its libraries, and the new code starts. */
+    public boolean hasWorkingUpdate(Call call) {
+        if (pid().stream().allMatch(pid -> ReplacedCode.of(pid).isEmpty())) {
+            return false;
+        }
+        try {
+            exec.need(call.atMost(FIRST_ANSWER), TOOL, "--version");
+            return true;
+        } catch (HostException e) {
+            LOG.warn("Keeping the {} daemon in {}, because its update fails: {}", name, folder, e.getMessage());
+            return false;
+        }
     }
 
     /** Starts the daemon unless it is running, and waits until its monitor answers. */
