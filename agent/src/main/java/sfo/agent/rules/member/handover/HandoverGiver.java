@@ -319,7 +319,8 @@ public final class HandoverGiver {
         if (state instanceof GiverState.Expired still
                 && !(revocable && expired.votes().isEmpty())) {
             // A receiver that fails later may have acknowledged writes that this appliance lacks (I4).
-            state = still.asUndecided(!revocable && isMirrorLost());
+            GiverState.Expired undecided = still.asUndecided(!revocable && isMirrorLost());
+            state = undecided;
             String to = expired.offer().receiver();
             context.operation()
                     .finish(Answer.of(
@@ -328,7 +329,10 @@ public final class HandoverGiver {
                                     + " cannot determine whether " + to + " took over. " + context.self()
                                     + " is not serving the group. This resolves automatically when " + to
                                     + " responds again. If you have verified that " + to
-                                    + " is powered off, run: sfo resolve " + context.group()));
+                                    + " is powered off, run: sfo resolve " + context.group()
+                                    + (undecided.mayLackWrites()
+                                            ? "; if it took over, the writes that it accepted alone are missing here"
+                                            : "")));
         }
     }
 
@@ -375,8 +379,14 @@ public final class HandoverGiver {
         return (!needsFencing || expired.fence() == Fence.OFF) && (holdsWrites(expired.offer()) || !isMirrorLost());
     }
 
+    /** A mirror whose state has not been read yet counts as lost. */
     private boolean isMirrorLost() {
-        return replicas.replicated().anyMatch(mirror -> mirror.sync() != Sync.REPLICATING);
+        return replicas.replicated()
+                        .filter(mirror -> mirror.sync() == Sync.REPLICATING)
+                        .count()
+                < context.definition().volumes().stream()
+                        .filter(volume -> volume.kind().hasReplica())
+                        .count();
     }
 
     public void onVote(GroupMessage.Acknowledge answer) {

@@ -291,6 +291,14 @@ class PermitTest {
         assertThat(b.waitsFor()).contains("sfo resolve files", "missing here");
     }
 
+    @Test
+    void needsOperatorWhenTheMirrorsAreUnknown() {
+        OneMember b = giving().on(new Input.Mirrors(List.of()));
+        b.at(17_000).tick().on(new Input.ReceiverProbed(OFFER, true));
+        assertThat(b.told("files-2")).isEmpty();
+        assertThat(b.answer().exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
+    }
+
     /** Importing a large pool can take longer than a permit lasts. */
     @Test
     void extendsPermitForBusyReceiverUntilItExpires() {
