@@ -44,7 +44,6 @@ import sfo.protocol.peer.Hello;
 
 /** Carries out the effects that a member's rules decided on, and feeds their outcomes back as inputs. Never blocks. */
 final class EffectRunner {
-    private static final Logger LOG = LoggerFactory.getLogger(EffectRunner.class);
 
     private static final Logger log = LoggerFactory.getLogger(GroupMember.class);
     private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -182,7 +181,7 @@ final class EffectRunner {
                 .whenComplete((found, error) -> {
                     String detail = error == null ? found.detail() : message(error);
                     // A failover that went ahead on its lease ignores the result.
-                    LOG.info("The fence device of {} reported: {}", a.appliance(), detail);
+                    log.info("The fence device of {} reported: {}", a.appliance(), detail);
                     comesIn.accept(
                             new Input.Fenced(a.requestId(), a.appliance(), error == null && found.off(), detail));
                 });
