@@ -25,6 +25,7 @@ enum CommandKind {
             case "resize2fs", "xfs_growfs" -> RESIZE;
             case "btrfs" -> argv.indexOf("check") == 1 ? CHECK : resizeIf(argv.indexOf("resize") == 2);
             case "zpool" -> resizeIf(argv.indexOf("online") == 1);
+            case "drbdsetup" -> resizeIf(argv.indexOf("resize") == 1);
             case "drbdadm" -> resizeIf(argv.subList(0, argv.size() - 1).contains("resize"));
             default -> ORDINARY;
         };

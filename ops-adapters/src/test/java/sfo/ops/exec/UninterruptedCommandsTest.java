@@ -68,6 +68,7 @@ class UninterruptedCommandsTest {
                 "xfs_growfs -d point",
                 "btrfs filesystem resize 1:max point",
                 "zpool online -e pool disk",
+                "drbdsetup resize 100 --size=1024k",
                 "drbdadm -- --assume-clean resize r0"
             })
     void resizeContinuesAfterItsCallerGivesUp(String command) throws Exception {

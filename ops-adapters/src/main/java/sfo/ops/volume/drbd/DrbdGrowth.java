@@ -67,9 +67,15 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
      * metadata, so DRBD first moves that to the end of the disk. A spare receives the range with its next resync.
      */
     private void zeroNewRange(DrbdVolume side, Volume volume, long prepared, Call call) throws HostException {
-        Optional<DrbdStatus> now = side.status(volume, call).filter(DrbdStatus::isEqual);
-        if (now.isEmpty()) {
+        Optional<DrbdStatus> now = side.status(volume, call);
+        if (DrbdLink.hasSpares(volume)
+                && now.filter(status -> status.isPrimary() || status.isConnected())
+                        .isEmpty()) {
             return;
+        }
+        if (now.isEmpty() || !now.get().isEqual()) {
+            throw new HostException(
+                    "the replica of volume " + volume.name() + " is not up to date; repeat the command when it is");
         }
         long from = Math.max(now.get().bytes(), ManagedDrbd.deviceBytes(prepared));
         long to = ManagedDrbd.deviceBytes(volume.bytes());
