@@ -139,8 +139,9 @@ public final class HostHealth implements HealthProbes {
         Watched watched = groups.get(group);
         if (watched != null) {
             long deadline = System.nanoTime() + HANG_LIMIT.toNanos();
+            Duration limit = call.left();
             for (VolumeWatch volume : watched.volumes.values()) {
-                volume.freeIfHungUntil(deadline, call);
+                volume.freeIfHungUntil(deadline, Call.of(call.tag(), limit));
             }
         }
     }
@@ -178,8 +179,9 @@ public final class HostHealth implements HealthProbes {
     public void cutOffFailed(String group, String term, Call call) throws HostException {
         Watched watched = groups.get(group);
         if (watched != null && watched.term.equals(Optional.of(term))) {
+            Duration limit = call.left(); // For each volume, because one may wait minutes for its disk.
             for (VolumeWatch volume : watched.volumes.values()) {
-                volume.cutOffIfFailed(call);
+                volume.cutOffIfFailed(Call.of(call.tag(), limit));
             }
         }
     }

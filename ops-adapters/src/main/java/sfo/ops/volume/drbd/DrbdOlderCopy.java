@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -25,9 +24,6 @@ import sfo.protocol.model.Volume;
  */
 record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdOlderCopy.class);
-
-    /** How long a restore may stand still. */
-    private static final Duration RESTORE_LIMIT = Duration.ofMinutes(10);
 
     private Path saving() {
         return side.file.sibling("older");
@@ -110,7 +106,7 @@ record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
 
     /** Writes the saved blocks back, with DRBD's metadata, and leaves the resource down. Can be repeated after a crash. */
     void restore(Call call) throws HostException {
-        Call patient = Call.of(call.tag(), RESTORE_LIMIT).whileProgressing(() -> IoCounters.ofDevice(layer.disk()));
+        Call patient = call.whileProgressing(() -> IoCounters.ofDevice(layer.disk()));
         if (!isRestoring()) {
             side.admin(volume, call, "down");
             if (!exists(call)) {

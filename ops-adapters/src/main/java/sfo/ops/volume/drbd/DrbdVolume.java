@@ -308,7 +308,7 @@ final class DrbdVolume {
         hold.onDown();
         publish(volume);
         protection.beforeWrites();
-        admin(volume, call, "create-md", "--force");
+        admin(volume, whileDiskWorks(volume, call), "create-md", "--force");
         errors.forget();
         protection.onNewMetadata();
         detached.clear();
@@ -357,12 +357,16 @@ final class DrbdVolume {
         List<String> parts = configured(volume, call).version9()
                 ? List.of("new-resource", "new-minor", "new-peer", "new-path", "peer-device-options", "attach")
                 : List.of("new-resource", "new-minor", "attach");
-        // An attach reads the whole bitmap.
-        Path device = disk.device(volume, call);
-        Call patient = call.whileProgressing(() -> IoCounters.ofDevice(device));
+        Call patient = whileDiskWorks(volume, call);
         for (String part : parts) {
             admin(volume, patient, part);
         }
+    }
+
+    /** For commands that read or write the whole bitmap. */
+    private Call whileDiskWorks(Volume volume, Call call) throws HostException {
+        Path device = disk.device(volume, call);
+        return call.whileProgressing(() -> IoCounters.ofDevice(device));
     }
 
     void addLayer(Volume volume, Call call) throws HostException {
