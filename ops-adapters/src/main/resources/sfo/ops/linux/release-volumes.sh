@@ -17,11 +17,10 @@ await_servers() {
 # Like DrbdPrimary.shutDown.
 demote() {
     resource=$(drbdsetup events2 --now | sed -n "s/^exists device name:\([^ ]*\) .* minor:$1 .*/\1/p")
-    if [ "$(drbdadm dstate "$resource")" = UpToDate/UpToDate ]; then
-        drbdadm secondary "$resource"
-    else
-        drbdsetup down "$resource"
-    fi
+    case $(drbdadm dstate "$resource") in
+    */UpToDate) drbdadm secondary "$resource" ;;
+    *) drbdsetup down "$resource" ;;
+    esac
 }
 
 release() {
