@@ -264,7 +264,8 @@ public final class DefinitionRules {
                     "members",
                     String.join(", ", members),
                     "at least two members; to replace the member, run: sfo group replace " + d.name() + " "
-                            + c.out().orElseThrow() + " NEW; to remove the group, run: sfo group destroy " + d.name());
+                            + c.out().orElseThrow() + " NEW" + backingOptions(d, c)
+                            + "; to remove the group, run: sfo group destroy " + d.name());
         }
         String home = members.contains(d.home()) ? d.home() : c.in().orElse(holder);
         GroupDefinition joined =
@@ -295,17 +296,19 @@ public final class DefinitionRules {
         }
         needKnownParts(d, c);
         // Another appliance's device name may denote any disk here.
-        List<String> missing = d.volumes().stream()
+        String missing = backingOptions(d, c);
+        if (!missing.isEmpty()) {
+            throw new Invalid("member", in, "a block device on " + in + " for each DRBD volume; add:" + missing);
+        }
+    }
+
+    /** The options that a new member still needs, each after a space. */
+    private static String backingOptions(GroupDefinition d, Requests.MembersChange c) {
+        return d.volumes().stream()
                 .filter(volume ->
                         volume.managedDrbd().isPresent() && !c.backing().containsKey(volume.name()))
-                .map(volume -> "--backing " + volume.name() + "=/dev/disk/by-id/DISK")
-                .toList();
-        if (!missing.isEmpty()) {
-            throw new Invalid(
-                    "member",
-                    in,
-                    "a block device on " + in + " for each DRBD volume; add: " + String.join(" ", missing));
-        }
+                .map(volume -> " --backing " + volume.name() + "=/dev/disk/by-id/DISK")
+                .collect(Collectors.joining());
     }
 
     private static void needKnownParts(GroupDefinition d, Requests.MembersChange c) {
