@@ -23,6 +23,7 @@ import sfo.ops.volume.Mirror;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
 
@@ -69,7 +70,12 @@ final class MirrorTasks {
                 ? new MirrorInput.TaskEnded(task, refusal.get())
                 : new MirrorInput.TargetOpened(
                         task,
-                        mirror().openTarget(group, task.volume(), task.request().claim(), false, call()));
+                        mirror().openTarget(
+                                        group,
+                                        task.volume(),
+                                        task.request().claim(),
+                                        false,
+                                        mirror().whileProgressing(group, task.volume(), call())));
     }
 
     private void perform(String group, MirrorTask task) throws HostException {
@@ -196,8 +202,12 @@ final class MirrorTasks {
 
     void answerSums(MirrorMessage.AskSums request) {
         around.runner()
-                .blocking(() ->
-                        mirror().sums(request.group(), request.volume(), request.first(), request.count(), call()))
+                .blocking(() -> mirror().sums(
+                                request.group(),
+                                request.volume(),
+                                request.first(),
+                                request.count(),
+                                Call.within(LIMIT.plus(Timings.SPIN_UP))))
                 .whenComplete((found, e) -> around.peers()
                         .tell(
                                 request.from(),

@@ -8,13 +8,14 @@ import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
 
 /** Carries out a request to check, wipe, create, grow or discard a replica's backing on this appliance. */
 public final class ReplicaRequests {
     /** The longest time without progress. An unused disk may first have to spin up. */
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration LIMIT = Timings.SPIN_UP.plusSeconds(30);
 
     private ReplicaRequests() {}
 

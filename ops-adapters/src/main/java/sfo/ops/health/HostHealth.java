@@ -64,14 +64,15 @@ public final class HostHealth implements HealthProbes {
             throws HostException {
         Watched watched = groups.compute(
                 group.name(),
-                (name, last) ->
-                        last != null && last.group.equals(group) && last.term.equals(term) ? last : watch(group, term));
+                (name, last) -> last != null && last.group.equals(group) && last.term.equals(term)
+                        ? last
+                        : watch(group, term, Optional.ofNullable(last)));
         List<Fault> found = term.isPresent() ? served(watched, now, call) : unused(watched, call);
         found.addAll(parts.links.faults(group, term.isPresent(), call));
         return List.copyOf(found);
     }
 
-    private Watched watch(GroupDefinition group, Optional<String> term) {
+    private Watched watch(GroupDefinition group, Optional<String> term, Optional<Watched> last) {
         Map<String, VolumeWatch> volumes = new LinkedHashMap<>();
         for (Volume volume : group.volumes()) {
             volumes.put(
@@ -83,6 +84,15 @@ public final class HostHealth implements HealthProbes {
                             group.shares(),
                             parts.backEnds.apply(group.name(), volume)));
         }
+        volumes.forEach((name, volume) -> {
+            // A restarted agent does not know when the disks were last used.
+            if (last.isEmpty()
+                    || last.map(it -> it.volumes.get(name))
+                            .filter(it -> it.probe().mayBeAsleep())
+                            .isPresent()) {
+                volume.probe().assumeAsleep();
+            }
+        });
         return new Watched(group, term, volumes, new ServerProbes(group));
     }
 
@@ -121,12 +131,26 @@ public final class HostHealth implements HealthProbes {
             watched.servers.onStorageWait();
         }
         if (!slow && found.stream().noneMatch(Fault::isOutage)) {
-            found.addAll(watched.servers.faults(now ? Duration.ZERO : PROMPT, parts.offline));
+            found.addAll(serverFaults(watched, now));
         }
         if (!offline.isEmpty()) {
             found.add(Fault.Kind.OTHER.fails("offline", "some shares or LUNs are offline"));
         }
         return found;
+    }
+
+    /** A server may be waiting for a sleeping disk, so its hang counts only after a write has woken each volume. */
+    private List<Fault> serverFaults(Watched watched, boolean now) throws HostException {
+        List<Fault> found = watched.servers.faults(now ? Duration.ZERO : PROMPT, parts.offline);
+        List<WriteProbe> asleep = watched.volumes.values().stream()
+                .map(VolumeWatch::probe)
+                .filter(WriteProbe::mayBeAsleep)
+                .toList();
+        if (asleep.isEmpty() || found.stream().noneMatch(Fault::hangs)) {
+            return found;
+        }
+        asleep.forEach(probe -> probe.start(WRITE_INTERVAL, true));
+        return found.stream().filter(fault -> !fault.hangs()).toList();
     }
 
     @Override

@@ -81,7 +81,9 @@ final class VolumeWatch {
     private Optional<Fault> fault(Call call) throws HostException {
         WriteProbe write = probe;
         String error = write.error();
-        boolean hangs = write.hangs();
+        boolean waits = write.hangs();
+        boolean spinsUp = waits && write.mayBeSpinningUp() && write.waitsForDevice();
+        boolean hangs = waits && !spinsUp;
         boolean hangsBelow = hangs && write.waitsForDevice();
         Optional<Fault> cause =
                 below.diagnose(hangsBelow ? Symptom.HANGS : error.isEmpty() ? Symptom.NONE : Symptom.FAILS, call);
@@ -100,6 +102,10 @@ final class VolumeWatch {
                     name,
                     "writes to volume " + name + " hang"
                             + (hangsBelow ? "" : " before they reach its disk, as on a frozen file system")));
+        }
+        if (spinsUp && !below.waitsForReplica()) {
+            return Optional.of(Fault.Kind.UNKNOWN.fails(
+                    name, "volume " + name + " is waiting for its disk, which may be spinning up"));
         }
         return recordedErrors(write);
     }

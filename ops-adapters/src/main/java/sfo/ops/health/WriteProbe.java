@@ -11,6 +11,7 @@ import sfo.ops.exec.Probe;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.fs.Mounts;
+import sfo.protocol.model.Timings;
 
 /**
  * Writes and flushes one block of a mounted volume. A child process does that, because an agent with a thread that
@@ -36,6 +37,9 @@ final class WriteProbe {
     private volatile Optional<Path> device = Optional.empty();
     private volatile Optional<String> obstacle = Optional.empty();
     private Optional<Mounts.Mount> first = Optional.empty();
+    /** When the last write ended, or else when the volume was mounted. */
+    private volatile long awakeAt = System.nanoTime();
+
     private long runs;
     private long completed;
     private long progressAt = System.nanoTime();
@@ -51,11 +55,35 @@ final class WriteProbe {
     /** @param now whether to write at once, even to an idle volume */
     void start(Duration interval, boolean now) {
         boolean urgent = now || !probe.result().isEmpty();
-        probe.start(urgent ? Duration.ZERO : interval, () -> run(urgent));
+        probe.start(urgent ? Duration.ZERO : interval, () -> {
+            try {
+                return run(urgent);
+            } finally {
+                if (urgent) {
+                    awakeAt = System.nanoTime();
+                }
+            }
+        });
     }
 
     void await(Duration age) throws HostException {
         probe.await(age);
+    }
+
+    /** For a volume that was mounted at an unknown time. */
+    void assumeAsleep() {
+        awakeAt = System.nanoTime() - Timings.SPIN_DOWN.toNanos();
+    }
+
+    /** Whether the disk may have spun down before the current or next write. */
+    boolean mayBeAsleep() {
+        return probe.runningSince().orElseGet(System::nanoTime) - awakeAt >= Timings.SPIN_DOWN.toNanos();
+    }
+
+    /** Whether a write that {@link #hangs} may only be waiting for the disk to spin up. */
+    boolean mayBeSpinningUp() {
+        long limit = Timings.SPIN_UP.plus(HANG).toNanos();
+        return mayBeAsleep() && probe.runningSince().stream().anyMatch(since -> System.nanoTime() - since <= limit);
     }
 
     /** Why the last write failed; empty if it did not. */
@@ -162,7 +190,8 @@ final class WriteProbe {
             obstacle = visible.isEmpty() && (awake || obstacle.isPresent()) ? creation.attempt() : visible;
         }
         if (awake) {
-            idle.onProbed(counter(), System.nanoTime());
+            awakeAt = System.nanoTime();
+            idle.onProbed(counter(), awakeAt);
         }
         return works ? "" : cause;
     }

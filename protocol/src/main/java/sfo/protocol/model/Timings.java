@@ -57,6 +57,12 @@ public final class Timings {
     /** How long the active appliance may serve after an orderly stop of its agent, if a majority has agreed. */
     public static final Duration EXTENDED_LEASE = Duration.ofSeconds(60);
 
+    /** The longest time that a hard disk takes to spin up. */
+    public static final Duration SPIN_UP = Duration.ofSeconds(30);
+
+    /** A disk that has had no request for this long may have spun down. */
+    public static final Duration SPIN_DOWN = Duration.ofMinutes(1);
+
     private Timings() {}
 
     /** How long a voter waits for a lease to expire. The margin covers clock drift and the kernel's timer. */

@@ -23,6 +23,7 @@ import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.protocol.model.Target;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Plan;
@@ -166,7 +167,7 @@ public final class Planner {
                 Phase.STORAGE,
                 new Resource.PrimaryVolume(group, volume, in.appliance(), in.claim()),
                 List.of(),
-                30_000);
+                Timings.SPIN_UP.plusSeconds(10).toMillis());
         for (Target target : in.targets()) {
             if (target.volume().equals(volume.name()) && volume.kind().hasReplica()) {
                 last = add(

@@ -17,17 +17,25 @@ public final class StallWatch {
     private long transferred;
     private OptionalLong waitingSince = OptionalLong.empty();
     private OptionalLong lastStall = OptionalLong.empty();
+    private OptionalLong usedAt = OptionalLong.empty();
+    private OptionalLong wokenAt = OptionalLong.empty();
     private boolean repeated;
     private boolean stalled;
 
     /**
-     * Takes one sample and returns whether the replica is stalled.
+     * Takes one sample and returns whether the replica is stalled. After an idle time, its disk may first spin up.
      *
      * @param socket identifies the connection; the handshake of a new one is not progress
      * @param waiting whether a request is outstanding
      */
     public boolean sample(String socket, long bytes, boolean waiting, long now) {
         boolean progress = socket.equals(connection) && bytes != transferred;
+        if (!socket.equals(connection)) {
+            usedAt = OptionalLong.of(now);
+        } else if (waiting || progress) {
+            wokenAt = isWithin(usedAt, Timings.SPIN_DOWN, now) ? wokenAt : OptionalLong.of(now);
+            usedAt = OptionalLong.of(now);
+        }
         connection = socket;
         transferred = bytes;
         if (!waiting || progress) {
@@ -36,7 +44,8 @@ public final class StallWatch {
         if (waiting && waitingSince.isEmpty()) {
             waitingSince = OptionalLong.of(now);
         }
-        if (waiting && !stalled && !isWithin(waitingSince, Timings.PRIMARY_TIMEOUT, now)) {
+        boolean spinsUp = isWithin(wokenAt, Timings.SPIN_UP.plus(Timings.PRIMARY_TIMEOUT), now);
+        if (waiting && !stalled && !spinsUp && !isWithin(waitingSince, Timings.PRIMARY_TIMEOUT, now)) {
             stalled = true;
             repeated = stalledRecently(now);
             lastStall = OptionalLong.of(now);

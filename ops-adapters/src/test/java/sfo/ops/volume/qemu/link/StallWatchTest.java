@@ -34,4 +34,12 @@ class StallWatchTest {
         }
         assertThat(watch.shouldPause(90 * SECOND)).isFalse();
     }
+
+    @Test
+    void theFirstRequestAfterAnIdleTimeMayWaitForASpinUp() {
+        watch.sample("one", 5, false, 0);
+        for (int i = 0; i <= 34; i++) {
+            assertThat(watch.sample("one", 6, true, (600 + i) * SECOND)).isEqualTo(i == 34);
+        }
+    }
 }
