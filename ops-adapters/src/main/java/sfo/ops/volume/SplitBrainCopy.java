@@ -220,7 +220,7 @@ public final class SplitBrainCopy {
                         StandardOpenOption.WRITE)) {
             long size = backing.volume().bytes();
             int length;
-            for (long at = 0; at < size && !stopped; at += length) {
+            for (long at = nextPiece(0); at < size && !stopped; at = nextPiece(at + length)) {
                 length = (int) Math.min(PIECE, size - at);
                 readFully(from, ByteBuffer.wrap(bytes, 0, length), at);
                 // Always write the last piece, which sets the file's size.
@@ -230,6 +230,14 @@ public final class SplitBrainCopy {
                 copied = at + length;
             }
         }
+    }
+
+    /** Skips the holes of a file, but never its last piece. */
+    private long nextPiece(long from) throws IOException {
+        long last = backing.volume().bytes() - 1;
+        return backing.isDevice() || from > last
+                ? from
+                : Math.min(last, Native.nextData(backing.path(), from)) / PIECE * PIECE;
     }
 
     private static void readFully(FileChannel from, ByteBuffer into, long position) throws IOException {

@@ -14,6 +14,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
+import sfo.ops.volume.Mirror;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
 import sfo.ops.volume.qemu.daemon.FailedRequests;
 import sfo.ops.volume.qemu.daemon.Qmp;
@@ -49,7 +50,10 @@ final class CoreDaemon {
     private static final String TO_PRIMARY = "tls-to-primary";
 
     private static final String TO_FRONT = "to-front";
-    private static final int GRANULARITY = 65536;
+    private static final int FINEST_GRANULARITY = 65536;
+
+    /** The number of bits in a bitmap of 16 MiB. */
+    private static final long BITMAP_BITS = 1L << 27;
     /** The name of the temporary node, export and bitmap that {@link #mark} uses. */
     private static final String MARKS = "marks";
     /** A year: with the policy BLOCK a write waits for the link as long as it takes. */
@@ -327,9 +331,20 @@ final class CoreDaemon {
         }
     }
 
+    /**
+     * The bytes per bit of a bitmap. It grows from 16 TiB on, because clients wait while the daemon merges two bitmaps,
+     * which it does for each batch of a comparison that differs.
+     */
+    private static long granularity(long bytes) {
+        return Math.max(FINEST_GRANULARITY, Math.min(Mirror.PIECE, Long.highestOneBit(bytes / BITMAP_BITS)));
+    }
+
     /** Adds a dirty bitmap that tracks all further writes. */
     void addBitmap(String name, Call call) throws HostException {
-        daemon.execute(call, "block-dirty-bitmap-add", Map.of("node", NODE, "name", name, "granularity", GRANULARITY));
+        daemon.execute(
+                call,
+                "block-dirty-bitmap-add",
+                Map.of("node", NODE, "name", name, "granularity", granularity(bytes(call))));
     }
 
     /** Adds a bitmap that starts as a copy of {@code from}. */
@@ -351,7 +366,9 @@ final class CoreDaemon {
                 "blockdev-add",
                 Map.of("driver", "raw", "node-name", ROUND, "file", NODE, "read-only", true, "force-share", true));
         daemon.execute(
-                call, "block-dirty-bitmap-add", Map.of("node", ROUND, "name", ROUND, "granularity", GRANULARITY));
+                call,
+                "block-dirty-bitmap-add",
+                Map.of("node", ROUND, "name", ROUND, "granularity", granularity(bytes(call))));
         Map<String, Object> from = Map.of("node", NODE, "name", bitmap);
         Map<String, Object> merge = Map.of("node", ROUND, "target", ROUND, "bitmaps", List.of(from));
         daemon.execute(
@@ -377,7 +394,9 @@ final class CoreDaemon {
         try {
             daemon.execute(call, "blockdev-add", Map.of("driver", "null-co", "node-name", MARKS, "size", all));
             daemon.execute(
-                    call, "block-dirty-bitmap-add", Map.of("node", MARKS, "name", MARKS, "granularity", GRANULARITY));
+                    call,
+                    "block-dirty-bitmap-add",
+                    Map.of("node", MARKS, "name", MARKS, "granularity", granularity(all)));
             daemon.execute(
                     call,
                     "block-export-add",
@@ -419,23 +438,37 @@ final class CoreDaemon {
      * saving fails or takes seconds, the view breaks. A backup job would fail the client's write instead.
      */
     void holdInstant(Backing backing, Backing image, Call call) throws HostException {
-        holdInstant(backing, image, Map.of("type", "nbd"), call);
+        holdInstant(backing, rawImage(image), Map.of("type", "nbd"), call);
     }
 
     /**
      * Like {@link #holdInstant}, but exports the view as a read-only file. A replica cannot use its NBD server for
      * this, because any TCP connection to it would be mistaken for the primary's.
+     *
+     * @param image a {@link #rawImage} or {@link #qcow2Image}
      */
-    void holdInstantAt(Path file, Backing backing, Backing image, Call call) throws HostException {
+    void holdInstantAt(Path file, Backing backing, Map<String, Object> image, Call call) throws HostException {
         holdInstant(backing, image, Map.of("type", "fuse", "mountpoint", file.toString()), call);
     }
 
-    private synchronized void holdInstant(Backing backing, Backing image, Map<String, Object> how, Call call)
-            throws HostException {
+    static Map<String, Object> rawImage(Backing image) throws HostException {
         Map<String, Object> file = new LinkedHashMap<>(Map.of("driver", "file", "node-name", IMAGE, "locking", "off"));
         file.putAll(Map.of("filename", image.path().toString(), "cache", Map.of("direct", image.isWrittenDirectly())));
         file.putAll(Map.of("discard", "unmap", "detect-zeroes", "unmap"));
-        daemon.execute(call, "blockdev-add", file);
+        return file;
+    }
+
+    static Map<String, Object> qcow2Image(Backing image) throws HostException {
+        Map<String, Object> file = rawImage(image);
+        file.remove("node-name");
+        // The image ends with the daemon, so writes need not wait for flushes of its metadata.
+        file.put("cache", Map.of("direct", image.isWrittenDirectly(), "no-flush", true));
+        return Map.of("driver", "qcow2", "node-name", IMAGE, "file", file);
+    }
+
+    private synchronized void holdInstant(
+            Backing backing, Map<String, Object> image, Map<String, Object> how, Call call) throws HostException {
+        daemon.execute(call, "blockdev-add", image);
         Map<String, Object> filter =
                 new LinkedHashMap<>(Map.of("driver", FILTER, "node-name", FILTER, "discard", "unmap"));
         filter.putAll(Map.of("file", BACKING, "target", IMAGE, "on-cbw-error", "break-snapshot", "cbw-timeout", 3));

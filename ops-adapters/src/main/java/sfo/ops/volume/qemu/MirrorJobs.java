@@ -18,6 +18,7 @@ import sfo.protocol.model.Volume;
 final class MirrorJobs {
     private static final String JOB = "mirror";
     private static final Duration POLL = Duration.ofMillis(2);
+    private static final Duration SLOWEST_POLL = Duration.ofMillis(200);
 
     /** The state of the mirror job; {@code NONE} if there is no job. */
     enum Mirroring {
@@ -217,6 +218,7 @@ final class MirrorJobs {
     void copyRound(boolean limited, Consumer<ResyncProgress> listener, BooleanSupplier abandoned, Call call)
             throws HostException {
         String id = "copy";
+        long begun = System.nanoTime();
         daemon.execute(
                 call,
                 "blockdev-backup",
@@ -255,7 +257,8 @@ final class MirrorJobs {
                 end(id, true, Call.within(Duration.ofSeconds(5)));
                 throw new HostException("timed out while copying to the replica");
             }
-            LockSupport.parkNanos(POLL.toNanos());
+            // Clients wait for the last round, which is short. An earlier one may take days.
+            LockSupport.parkNanos(Math.min(SLOWEST_POLL.toNanos(), POLL.toNanos() + (System.nanoTime() - begun) / 100));
         }
     }
 }

@@ -22,6 +22,9 @@ import sfo.protocol.model.Volume;
  * primary overwrites it, and a separate daemon stores what is written to the copy. Only changed blocks take space.
  */
 public final class ReplicaCopy implements PointInTimeCopy {
+    /** A file on ext4 is limited to between 2 and 16 TiB, depending on its features. */
+    private static final long LARGEST_SPARSE_FILE = 1L << 40;
+
     private final QemuMirror mirror;
     private final String group;
     private final Volume volume;
@@ -66,7 +69,7 @@ public final class ReplicaCopy implements PointInTimeCopy {
 
     @Override
     public void take(Call call) throws HostException {
-        Backing saved = new Backing(scratch.resolve("overwritten.raw"), volume);
+
         Path overlay = scratch.resolve("written.qcow2");
         try {
             Files.createDirectories(scratch);
@@ -76,7 +79,7 @@ public final class ReplicaCopy implements PointInTimeCopy {
         } catch (IOException e) {
             throw new HostException("cannot prepare a copy of volume " + volume.name() + ": " + e, e);
         }
-        saved.make();
+        Map<String, Object> saved = createStore(call);
         if (role == Role.PRIMARY) {
             holdPrimary(saved, call);
         } else {
@@ -88,16 +91,7 @@ public final class ReplicaCopy implements PointInTimeCopy {
                 side.core.holdInstantAt(instant(), mirror.backing(group, volume), saved, call);
             });
         }
-        mirror.exec()
-                .need(
-                        call,
-                        "qemu-img",
-                        "create",
-                        "-q",
-                        "-f",
-                        "qcow2",
-                        overlay.toString(),
-                        Long.toString(CoreDaemon.inWholeSectors(volume.bytes())));
+        createQcow2(overlay, volume.bytes(), call);
         Map<String, Object> copy = Map.of(
                 "driver",
                 "qcow2",
@@ -121,7 +115,24 @@ public final class ReplicaCopy implements PointInTimeCopy {
                 call);
     }
 
-    private void holdPrimary(Backing saved, Call call) throws HostException {
+    /** Creates the file for the overwritten blocks, and returns its node. */
+    private Map<String, Object> createStore(Call call) throws HostException {
+        if (volume.bytes() <= LARGEST_SPARSE_FILE) {
+            Backing raw = new Backing(scratch.resolve("overwritten.raw"), volume);
+            raw.make();
+            return CoreDaemon.rawImage(raw);
+        }
+        Path qcow2 = scratch.resolve("overwritten.qcow2");
+        createQcow2(qcow2, mirror.backing(group, volume).bytes(), call);
+        return CoreDaemon.qcow2Image(new Backing(qcow2, volume));
+    }
+
+    private void createQcow2(Path file, long bytes, Call call) throws HostException {
+        String size = Long.toString(CoreDaemon.inWholeSectors(bytes));
+        mirror.exec().need(call, "qemu-img", "create", "-q", "-f", "qcow2", file.toString(), size);
+    }
+
+    private void holdPrimary(Map<String, Object> saved, Call call) throws HostException {
         QemuVolume side = mirror.side(group, volume.name());
         side.frozen.during(call, () -> {
             if (side.core.exportsInstant("nbd", call)) {

@@ -25,8 +25,8 @@ final class Resync {
     /** The bitmap of what is still to be copied. Each round clears it, so it is of no use after a failure. */
     static final String DIFFERENT = "different";
 
-    /** The time limit of a resync. Large disks take days. */
-    private static final Duration LIMIT = Duration.ofDays(30);
+    /** A resync has no effective time limit: large disks take weeks, and a stalled link ends it. */
+    private static final Duration LIMIT = Duration.ofDays(3650);
 
     /**
      * How often the final round is attempted. A pool cannot be frozen, so a write may arrive between that round and the
