@@ -61,6 +61,7 @@ public final class SimulatedDisk implements AutoCloseable {
     private boolean hung;
     private long flushes;
     private volatile Duration flushTime = Duration.ZERO;
+    private volatile long writeRate = Long.MAX_VALUE;
     private volatile Optional<UnaryOperator<List<String>>> attachedTo = Optional.empty();
     private volatile Runnable stopServer = () -> {};
 
@@ -145,6 +146,10 @@ public final class SimulatedDisk implements AutoCloseable {
         notifyAll();
     }
 
+    public void setWriteRate(long bytesPerSecond) {
+        writeRate = bytesPerSecond;
+    }
+
     public void setFlushTime(Duration time) {
         flushTime = time;
     }
@@ -206,6 +211,8 @@ public final class SimulatedDisk implements AutoCloseable {
                 Request request = connection.next();
                 if (request.command() == NbdConnection.FLUSH) {
                     TimeUnit.NANOSECONDS.sleep(flushTime.toNanos());
+                } else if (request.command() == NbdConnection.WRITE) {
+                    TimeUnit.NANOSECONDS.sleep(TimeUnit.SECONDS.toNanos(request.length()) / writeRate);
                 }
                 if (admit(request)) {
                     connection.succeed(request, execute(request, cache));

@@ -13,10 +13,12 @@ import sfo.agent.rules.readiness.ComparisonRules.Look;
 import sfo.agent.rules.readiness.ComparisonRules.Verdict;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.ProgressWatch;
 import sfo.ops.volume.Comparison;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
 /** Compares a primary with its replica while clients write. Each appliance reads its own disk and sends only checksums. */
@@ -27,8 +29,10 @@ final class ReplicaComparer {
     /** How many mismatching pieces are collected before they are read again. */
     private static final int UNEQUAL = 256;
 
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration LIMIT = Timings.SPIN_UP.plusSeconds(30);
+    /** The longest time in which a repair may copy nothing. */
     private static final Duration REPAIR_LIMIT = Duration.ofHours(1);
+
     private static final Duration PAUSE = Duration.ofMillis(500);
 
     /** {@link Mirror#state}. */
@@ -133,13 +137,18 @@ final class ReplicaComparer {
         if (differing == 0) {
             return "identical on " + self + " and " + other + " (verified by DRBD)";
         }
-        Call patience = Call.within(REPAIR_LIMIT);
+        ProgressWatch patience = Call.within(REPAIR_LIMIT).watch();
+        long behind = differing;
         MirrorState now;
         do {
             goOn.check();
             patience.check("copying the blocks that differ to " + other);
             LockSupport.parkNanos(PAUSE.toNanos());
             now = state(group, volume);
+            if (now.bytesBehind() < behind) {
+                patience.onProgress();
+            }
+            behind = now.bytesBehind();
         } while (now.sync() != MirrorState.Sync.REPLICATING || now.bytesBehind() > 0);
         return (differing >> 10) + " KiB differed between " + self + " and " + other + ", and were copied from " + self
                 + "; check both disks";

@@ -28,7 +28,7 @@ import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.ServiceRun.Outcome;
 import sfo.protocol.model.Volume;
 
-/** Runs auto-services. A run may take a day, so each gets its own thread and cannot starve a failover. */
+/** Runs auto-services. A run may take days, so each gets its own thread and cannot starve a failover. */
 final class ServiceRunner {
     private static final Logger log = LoggerFactory.getLogger(Services.class);
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(20);
@@ -138,7 +138,7 @@ final class ServiceRunner {
         String group = definition.name();
         try {
             if (!service.destination().isEmpty()) {
-                host.requireDestination(group, service, Call.within(RUN_TIMEOUT));
+                host.requireDestination(group, service, runCall());
             }
             String text = switch (service.kind()) {
                 case SNAP -> snap(group, service, run.started());
@@ -146,7 +146,10 @@ final class ServiceRunner {
                 case SYNC ->
                     Destination.parse(service.destination()).isStream()
                             ? send(definition, service, run.started())
-                            : host.syncRestorable(definition, service, Call.within(RSYNC_TIMEOUT));
+                            : host.syncRestorable(
+                                    definition,
+                                    service,
+                                    Call.within(RSYNC_TIMEOUT).whileProgressing());
                 case TIER -> tier(group, service, run.started());
             };
             return new ServiceRun(self, run.started(), Optional.of(clock.instant()), Outcome.DONE, text);
@@ -161,6 +164,10 @@ final class ServiceRunner {
         String code =
                 e instanceof VolumeSnapshots.Refused refused ? refused.reason().code() : "";
         return new ServiceRun(run.appliance(), run.started(), Optional.of(clock.instant()), outcome, text(e), "", code);
+    }
+
+    private static Call runCall() {
+        return Call.within(RUN_TIMEOUT).whileProgressing();
     }
 
     private static String text(Exception e) {
@@ -178,7 +185,7 @@ final class ServiceRunner {
     }
 
     private String snapAndExpire(String group, AutoService service, Instant at) throws HostException {
-        Call call = Call.within(RUN_TIMEOUT); // A snapshot of a mirror may be a full copy.
+        Call call = runCall(); // A snapshot of a mirror may be a full copy.
         String name = AutoRules.snapshot(service, host.snapshots(group, service, call), at);
         List<String> gone = new ArrayList<>(expire(group, service, at, call)); // Frees space first.
         host.snapshot(group, service, name, call);
@@ -198,11 +205,9 @@ final class ServiceRunner {
     private String scrub(GroupDefinition group, AutoService service) throws HostException {
         Volume volume = group.volume(service.volume()).orElseThrow();
         if (volume.bySnapshots()) {
-            return host.scrub(group.name(), service, Call.within(RUN_TIMEOUT)); // The replica has its own checksums.
+            return host.scrub(group.name(), service, runCall()); // The replica has its own checksums.
         }
-        String own = AutoRules.hasChecksums(volume)
-                ? host.scrub(group.name(), service, Call.within(RUN_TIMEOUT)) + "; "
-                : "";
+        String own = AutoRules.hasChecksums(volume) ? host.scrub(group.name(), service, runCall()) + "; " : "";
         if (sides.comparable(group.name(), volume)) {
             return own + sides.compare(group, volume, () -> host.needAllowed(group.name(), service));
         }
@@ -217,7 +222,7 @@ final class ServiceRunner {
     /** Sends the changes since the newest common snapshot, whichever appliance sent it. */
     private String send(GroupDefinition definition, AutoService service, Instant at) throws HostException {
         String group = definition.name();
-        Call call = Call.within(RUN_TIMEOUT);
+        Call call = runCall();
         List<String> here = AutoRules.own(service, host.snapshots(group, service, call));
         List<String> there = AutoRules.own(service, host.sent(group, service, call));
         Optional<String> since = AutoRules.common(service, here, there);
@@ -243,11 +248,11 @@ final class ServiceRunner {
     }
 
     private String tier(String group, AutoService service, Instant now) throws HostException {
-        Call call = Call.within(RUN_TIMEOUT);
         int files = 0;
         int stayed = 0;
         long bytes = 0;
         while (true) {
+            Call call = runCall();
             List<Seen> found = host.candidates(
                     group,
                     service,

@@ -13,8 +13,10 @@ import java.util.function.LongSupplier;
  * loop that retries a failing command still ends. Use it from one thread at a time.
  */
 public final class ProgressWatch {
-    /** Fewer bytes than this may be the work of health probes. */
-    static final long LEAST_PROGRESS = 1 << 20;
+    /** Health probes and status files may account for this many bytes per second. */
+    private static final long NOISE = 16 << 10;
+
+    private static final long LEAST_PROGRESS = 1 << 20;
 
     private static final long LONGEST_INTERVAL = Duration.ofSeconds(1).toNanos();
 
@@ -22,6 +24,7 @@ public final class ProgressWatch {
     private final LongSupplier clock;
     private final long allowed;
     private final long interval;
+    private final long leastProgress;
     private long sampledAt;
     private OptionalLong mark = OptionalLong.empty();
 
@@ -37,6 +40,12 @@ public final class ProgressWatch {
         this.sampledAt = clock.getAsLong();
         this.allowed = call.nanosLeftAt(sampledAt);
         this.interval = Math.min(LONGEST_INTERVAL, allowed / 4);
+        this.leastProgress = Math.max(LEAST_PROGRESS, NOISE * TimeUnit.NANOSECONDS.toSeconds(allowed));
+    }
+
+    /** Reports progress that no counter shows. */
+    public void onProgress() {
+        call.extendTo(clock.getAsLong() + allowed);
     }
 
     /** Whether the deadline has passed. Call it at least once a second. A short wait reads no counter. */
@@ -47,9 +56,9 @@ public final class ProgressWatch {
             long bytes = call.transferred();
             if (mark.isEmpty()) {
                 mark = OptionalLong.of(bytes);
-            } else if (Math.abs(bytes - mark.getAsLong()) >= LEAST_PROGRESS) {
+            } else if (Math.abs(bytes - mark.getAsLong()) >= leastProgress) {
                 mark = OptionalLong.of(bytes);
-                call.extendTo(now + allowed);
+                onProgress();
             }
         }
         return call.nanosLeftAt(now) == 0;

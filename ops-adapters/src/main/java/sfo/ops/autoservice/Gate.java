@@ -79,7 +79,7 @@ final class Gate {
             inside.merge(tag, 1, Integer::sum);
         }
         try {
-            return act.run(new Call(tag, call.deadlineNanos(), call.progress()));
+            return act.run(call.withTag(tag));
         } catch (HostException | RuntimeException e) {
             if (allows(group, service)) {
                 throw e;

@@ -123,6 +123,9 @@ public final class Exec {
             throw new HostException("cannot start " + commands.get(0).get(0) + ": " + e.getMessage(), e);
         }
         Process last = processes.get(processes.size() - 1);
+        Call watched = processes.size() > 1 && call.watchesProgress()
+                ? call.whileProgressing(() -> IoCounters.consumedBy(last))
+                : call;
         try {
             CompletableFuture<String> out = read(last.getInputStream(), last, kind);
             List<CompletableFuture<String>> errors = new ArrayList<>();
@@ -133,7 +136,7 @@ public final class Exec {
             for (Process process : processes) {
                 if (kind == CommandKind.REPAIR) {
                     process.waitFor();
-                } else if (!exitsInTime(process, call)) {
+                } else if (!exitsInTime(process, watched)) {
                     throw new HostException("timed out while running " + words, new TimeoutException());
                 }
                 exit = process.exitValue() == 0 ? exit : process.exitValue();

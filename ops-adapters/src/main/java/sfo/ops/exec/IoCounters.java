@@ -27,9 +27,18 @@ public final class IoCounters {
 
     /** The transfers between a process and storage; pipes and sockets do not count. Returns 0 once it has ended. */
     public static long ofProcess(long pid) {
+        return sum(pid, "read_bytes: ", "write_bytes: ");
+    }
+
+    /** What a process has read from any source, including a pipe. */
+    static long consumedBy(Process process) {
+        return sum(process.pid(), "rchar: ");
+    }
+
+    private static long sum(long pid, String... fields) {
         try {
             return Files.readAllLines(Path.of("/proc/" + pid + "/io")).stream()
-                    .filter(line -> line.startsWith("read_bytes: ") || line.startsWith("write_bytes: "))
+                    .filter(line -> Stream.of(fields).anyMatch(line::startsWith))
                     .mapToLong(line -> Long.parseUnsignedLong(line.substring(line.indexOf(' ') + 1)))
                     .sum();
         } catch (IOException ended) {

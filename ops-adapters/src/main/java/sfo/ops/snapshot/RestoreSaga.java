@@ -42,8 +42,7 @@ record RestoreSaga(
     private static final Duration SERVERS = Duration.ofSeconds(90);
 
     RestoreSteps steps(SnapshotRestore request, Consumer<String> detail) {
-        return new RestoreSteps(
-                catalog, request, exec, scratch, cancellation, new Call(call.tag(), call.deadlineNanos(), detail));
+        return new RestoreSteps(catalog, request, exec, scratch, cancellation, call.reportingTo(detail));
     }
 
     Answer begin(SnapshotRestore request) throws IOException, HostException {

@@ -49,7 +49,7 @@ final class VolumeLock implements Cancellation {
             holder = what;
             cancelled = false;
             check();
-            return job.run(Call.of(tag, LONGEST_JOB));
+            return job.run(Call.of(tag, LONGEST_JOB).whileProgressing());
         } catch (IOException e) {
             throw new HostException(what + " failed: " + e, e);
         } finally {

@@ -183,4 +183,13 @@ class ExecTest {
         assertThat(told.waitFor(20, TimeUnit.SECONDS)).isTrue();
         assertThat(lines).isEmpty();
     }
+
+    @Test
+    void aPipelineLastsWhileDataFlows() throws HostException {
+        List<String> slow = List.of("sh", "-c", "for i in $(seq 20); do head -c 1M /dev/zero; sleep 0.25; done");
+        assertThat(exec.pipe(call(3).whileProgressing(), slow, List.of("wc", "-c"))
+                        .out()
+                        .strip())
+                .isEqualTo("20971520");
+    }
 }

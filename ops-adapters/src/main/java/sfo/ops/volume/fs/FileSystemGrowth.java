@@ -75,9 +75,10 @@ public final class FileSystemGrowth {
         for (Path loop : LoopDevices.over(disk)) {
             exec.need(call, "losetup", "--set-capacity", loop.toString());
         }
+        Call resizing = call.whileProgressing(() -> Mounts.transferred(disk));
         switch (volume.fileSystem()) {
-            case EXT4 -> exec.need(call, "resize2fs", source);
-            case XFS -> exec.need(call, "xfs_growfs", "-d", point.toString());
+            case EXT4 -> exec.need(resizing, "resize2fs", source);
+            case XFS -> exec.need(resizing, "xfs_growfs", "-d", point.toString());
             case BTRFS ->
                 exec.need(call, "btrfs", "filesystem", "resize", deviceId(point, call) + ":max", point.toString());
             case ZFS -> new Zfs(exec, List.of()).expand(source, disk, volume.bytes(), call);

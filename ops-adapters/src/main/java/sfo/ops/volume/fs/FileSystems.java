@@ -147,7 +147,7 @@ public final class FileSystems {
             Files.createDirectories(point);
             try {
                 exec.need(
-                        call,
+                        call.whileProgressing(),
                         "mount",
                         "-t",
                         type.name().toLowerCase(Locale.ROOT),

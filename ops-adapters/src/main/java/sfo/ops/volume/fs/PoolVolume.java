@@ -10,6 +10,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.ProgressWatch;
 import sfo.ops.autoservice.ManifestProperties;
 import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.exec.Exec;
@@ -179,10 +180,15 @@ public final class PoolVolume implements SnapshotVolume {
     public String scrub(Call call) throws HostException {
         zfs.beginScrub(pool, call);
         Zfs.Scrub scrub = zfs.scrub(pool, call);
+        ProgressWatch watch = call.watch();
         while (scrub.underWay()) {
             call.check("scrubbing pool " + pool);
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            String before = scrub.done();
             scrub = zfs.scrub(pool, call);
+            if (!scrub.done().equals(before)) {
+                watch.onProgress();
+            }
         }
         if (!scrub.clean()) {
             throw new HostException(scrub.text() + "; list the affected files with zpool status -v " + pool

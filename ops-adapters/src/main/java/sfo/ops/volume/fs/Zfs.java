@@ -448,8 +448,9 @@ public final class Zfs {
      *
      * @param clean whether it finished without uncorrectable errors
      * @param text the summary from zpool status
+     * @param done the percentage of a running scrub, as zpool prints it
      */
-    record Scrub(boolean underWay, boolean clean, String text) {}
+    record Scrub(boolean underWay, boolean clean, String text, String done) {}
 
     /** Starts a scrub unless one is running. */
     void beginScrub(String pool, Call call) throws HostException {
@@ -473,7 +474,12 @@ public final class Zfs {
                 .orElse("");
         String errors = statusField(status, "errors:").orElse("");
         boolean clean = scan.contains(" with 0 errors") && errors.startsWith("No known data errors");
-        return new Scrub(scan.contains("in progress"), clean, scan + (clean ? "" : "; " + errors));
+        Matcher done = Pattern.compile("[\\d.]+% done").matcher(status);
+        return new Scrub(
+                scan.contains("in progress"),
+                clean,
+                scan + (clean ? "" : "; " + errors),
+                done.find() ? done.group() : "");
     }
 
     private static Optional<String> statusField(String status, String what) {

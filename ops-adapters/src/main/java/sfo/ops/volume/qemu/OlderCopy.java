@@ -12,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.ProgressWatch;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
@@ -151,7 +152,8 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
             throw new HostException("cannot close the older state of volume " + side.name + ": " + e, e);
         }
         side.coreDaemon.end(call);
-        Call patient = Call.of(call.tag(), RESTORE_LIMIT);
+        ProgressWatch restore = call.watch();
+        Call patient = Call.of(call.tag(), RESTORE_LIMIT).whileProgressing();
         String image = restoring().toString();
         exec.need(
                 patient,
@@ -170,5 +172,6 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
         MirrorRecord record = side.needRecord();
         side.save(record.was(record.role(), Sync.OUTDATED, record.since(), record.boot()));
         drop(patient);
+        restore.onProgress(); // The promotion still needs its time.
     }
 }

@@ -18,6 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.api.ProgressWatch;
 import sfo.ops.autoservice.SnapServices;
 import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.exec.Exec;
@@ -129,9 +130,12 @@ final class SubvolumeVersions implements Versions {
     public void receive(String version, SnapshotStore.Source stream, Call call) throws IOException, HostException {
         makeDirectory(stored);
         makeDirectory(incoming);
+        ProgressWatch transfer = call.watch(); // The link has its own timeout.
         try (Streaming receive = exec.stream(List.of("btrfs", "receive", "-q", incoming.toString()))) {
             stream.into(receive);
+            transfer.onProgress();
         } catch (HostException e) {
+            transfer.onProgress();
             // The pool may be full. btrfs frees the space in the background, and replication needs it at once.
             deleteSnapshots(incoming, call);
             exec.need(call, "btrfs", "filesystem", "sync", incoming.toString());

@@ -222,7 +222,13 @@ public final class LocalGrowth implements GrowthOperations {
                     return part.runner()
                             .waiting(() -> {
                                 part.host().restores().requireResolved(group, TargetRules.need(definition, target));
-                                part.host().lunFiles().grow(group, lun, Call.within(Duration.ofMinutes(10)));
+                                part.host()
+                                        .lunFiles()
+                                        .grow(
+                                                group,
+                                                lun,
+                                                Call.within(Duration.ofMinutes(10))
+                                                        .whileProgressing());
                                 return lun;
                             })
                             .handle((extended, e) -> e == null
