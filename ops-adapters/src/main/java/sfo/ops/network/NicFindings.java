@@ -66,9 +66,11 @@ record NicFindings(Ip ip, Namespace host, SecondMac secondMac, Needs needs, Grou
                 Optional.of(ReasonCode.MAC_FILTERED.blocks(
                         "the switch port of " + subject + " drops a second MAC address, which " + slot.slot()
                                 + " needs",
-                        secondMac.advice(group.name(), slot.slot(), appliance, nic)));
+                        "if the port lists its addresses, add the test address " + SecondMac.testAddress(link)
+                                + " or use the NIC option no-mac-test; otherwise "
+                                + secondMac.advice(group.name(), slot.slot(), appliance, nic)));
             case UNKNOWN ->
-                carried.isEmpty()
+                carried.isEmpty() && secondMac.last(link.name()) != SecondMac.Result.PASSES
                         ? Optional.of(ReasonCode.MAC_UNTESTED.warns(
                                 "no host answers on " + subject + ", so a second MAC address could not be tested",
                                 "check the switch port and the VLAN; with spanning tree, wait 30 s after link-up"))

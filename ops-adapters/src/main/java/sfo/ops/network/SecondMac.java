@@ -29,6 +29,9 @@ final class SecondMac {
                     + " VMware distributed switch: enable MAC learning and accept Forged transmits;"
                     + " Hyper-V: enable MAC address spoofing)";
 
+    /** Unlike the NIC option, this can be set before an upgrade and while other voters run an older release. */
+    private static final boolean DISABLED = "off".equals(System.getenv("SFO_MAC_TEST"));
+
     enum Result {
         PASSES,
         FILTERED,
@@ -51,7 +54,8 @@ final class SecondMac {
 
     /** Whether the interface needs a MAC address other than the NIC's, and the operator allows the test. */
     static boolean applies(FailoverInterface slot, Nic nic) {
-        return !nic.ipvlan()
+        return !DISABLED
+                && !nic.ipvlan()
                 && !nic.noMacTest()
                 && (nic.use() == Nic.Use.SHARED || slot.mac().mac().isPresent());
     }
@@ -60,13 +64,13 @@ final class SecondMac {
         return results.getOrDefault(device, Result.UNKNOWN);
     }
 
-    /** Tests the port now. If that is inconclusive, returns the last result. */
+    /** Tests the port now. An inconclusive test leaves {@link #last} unchanged. */
     Result test(FailoverInterface slot, Ip.Link nic, Call call) throws HostException {
         Result result = nic.carrier() ? probe(slot, nic, call) : Result.UNKNOWN;
         if (result != Result.UNKNOWN) {
             results.put(nic.name(), result);
         }
-        return last(nic.name());
+        return result;
     }
 
     private Result probe(FailoverInterface slot, Ip.Link nic, Call call) throws HostException {

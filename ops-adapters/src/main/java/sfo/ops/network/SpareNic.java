@@ -101,9 +101,11 @@ final class SpareNic {
 
     private boolean mayStay(ClosedInterface resource, String device, Call call) throws HostException {
         FailoverInterface slot = resource.definition();
+        SecondMac.Result last = secondMac.last(device);
         return SecondMac.applies(slot, ClosedInterfaceAdapter.nic(slot, resource.appliance()))
-                && secondMac.last(device) != SecondMac.Result.FILTERED
-                && secondMac.test(slot, Nics.named(device, ip.links(host, call), slot.slot()), call)
+                && (last == SecondMac.Result.UNKNOWN
+                                ? secondMac.test(slot, Nics.named(device, ip.links(host, call), slot.slot()), call)
+                                : last)
                         == SecondMac.Result.PASSES;
     }
 

@@ -3,6 +3,7 @@ package sfo.ops.network;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -115,7 +116,9 @@ final class SwitchPorts {
         long began = System.nanoTime();
         try (Inquiry inquiry = new Inquiry()) {
             Map<InetAddress, InetAddress> senders = new LinkedHashMap<>();
-            neighbours(slot, call).forEach(to -> senders.put(to, link.senderFor(to)));
+            // A guest on a local bridge answers while the uplink still blocks.
+            Collection<InetAddress> targets = link.kind().equals("bridge") ? slot.gateways() : neighbours(slot, call);
+            targets.forEach(to -> senders.put(to, link.senderFor(to)));
             inquiry.neighbours(where, link, senders, call);
             Call wait = new Call(call.tag(), since + FORWARD_DELAY.toNanos(), call.progress());
             boolean answered = false;

@@ -65,6 +65,8 @@ class SecondMacTest extends Sandbox {
         assertThat(lan.testNics("b", usual())).containsExactly("MAC-UNTESTED");
         lan.open("a", usual());
         assertThat(lan.testNics("b", usual())).containsExactly("MAC-FILTERED");
+        ip(lan.bridge, "link set p0a down");
+        assertThat(lan.testNics("b", usual())).containsExactly("MAC-UNTESTED");
     }
 
     private String testAddress() throws HostException {
