@@ -74,7 +74,9 @@ public final class FileSystems {
                 switch (type) {
                     case EXT4 -> List.of("mkfs.ext4", "-q", "-E", ext4Options(exec, zeroed, call));
                     case XFS -> List.of("mkfs.xfs", "-q", "-K");
-                    case BTRFS -> List.of("mkfs.btrfs", "-q", "-K");
+                    // Before btrfs-progs 6.7, the default is the page size, which a peer with smaller pages cannot
+                    // mount.
+                    case BTRFS -> List.of("mkfs.btrfs", "-q", "-K", "--sectorsize", "4096");
                     case ZFS -> throw new IllegalArgumentException("a ZFS pool is not created with mkfs");
                 });
         argv.add(disk.toString());
