@@ -7,7 +7,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/** Marks a test that needs root or programs other than the JDK. It runs with {@code -Phost}. */
+/** Marks a test that needs more than a JDK and POSIX tools: root, Linux, native code or other programs. It runs with {@code -Phost}. */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited

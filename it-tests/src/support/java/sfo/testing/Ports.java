@@ -6,26 +6,34 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Reserves ports for servers that must be told their port before they start.
  *
  * <p>A port obtained by binding to port 0 and closing the socket can be taken by any connection in the meantime. These
- * ports are below Linux's ephemeral range. Each stays bound on an otherwise unused loopback address until the JVM exits,
+ * ports are below Linux's ephemeral range. For each, another port stays bound until the JVM exits,
  * which keeps other test processes from choosing it.
  */
 public final class Ports {
     private static final int FIRST = 21_000;
-    private static final int LAST = 32_000;
-    private static final String LOCK_ADDRESS = "127.255.255.254";
+    private static final int LAST = 26_499;
+    private static final int LOCK_OFFSET = LAST + 1 - FIRST;
     private static final Deque<ServerSocket> LOCKS = new ArrayDeque<>();
 
     private Ports() {}
 
+    /** A random prefix {@code 127.x.y.}, so that concurrent tests can use the same fixed ports. Only Linux has such addresses. */
+    public static String loopbackNetwork() {
+        ThreadLocalRandom random = ThreadLocalRandom.current();
+        return "127." + random.nextInt(2, 255) + "." + random.nextInt(1, 255) + ".";
+    }
+
     public static synchronized int reserve() throws IOException {
-        for (int port = LOCKS.isEmpty() ? FIRST : LOCKS.getLast().getLocalPort() + 1; ; port++) {
+        for (int port = LOCKS.isEmpty() ? FIRST : LOCKS.getLast().getLocalPort() - LOCK_OFFSET + 1; ; port++) {
             try {
-                LOCKS.add(new ServerSocket(port, 1, InetAddress.getByName(LOCK_ADDRESS)));
+                LOCKS.add(new ServerSocket(port + LOCK_OFFSET, 1, InetAddress.getLoopbackAddress()));
+                new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
                 return port;
             } catch (BindException taken) {
                 if (port >= LAST) {

@@ -35,8 +35,8 @@ public record AgentFiles(String appliance, Path home, Path run) {
     }
 
     /** Adds an HTTP listener to the settings file. */
-    public void enableHttp(String host) throws IOException {
-        String line = "sfo.http.listen = \"" + host + ":" + WebLab.HTTP_PORT + "\"\n";
+    public void enableHttp(String host, int port) throws IOException {
+        String line = "sfo.http.listen = \"" + host + ":" + port + "\"\n";
         Files.writeString(settings(), line, StandardOpenOption.APPEND);
     }
 

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import sfo.agent.tls.Keys;
 import sfo.ops.api.Call;
@@ -28,7 +27,7 @@ public final class EmbeddedLab implements WebLab {
     private final LabDirectory folder;
     private final Programs programs;
     private final World world;
-    private final String network = loopbackNetwork();
+    private final LoopbackPorts ports = LoopbackPorts.reserve();
     private final Map<String, Process> agents = new HashMap<>();
     private boolean closed;
 
@@ -45,8 +44,8 @@ public final class EmbeddedLab implements WebLab {
         try {
             EmbeddedLab lab = new EmbeddedLab(folder);
             Keys.make(folder.resolve("keys"), APPLIANCES);
-            AgentFiles.At a = new AgentFiles.At(lab.host("a"), 7800, 7801, "10.78.0.11");
-            AgentFiles.At b = new AgentFiles.At(lab.host("b"), 7800, 7801, "10.78.0.12");
+            AgentFiles.At a = lab.ports.endpoint(0, "10.78.0.11");
+            AgentFiles.At b = lab.ports.endpoint(1, "10.78.0.12");
             Optional<Path> world = Optional.of(lab.world.root());
             lab.files("a").write(a, "b", b, folder.resolve("keys"), world);
             lab.files("b").write(b, "a", a, folder.resolve("keys"), world);
@@ -57,26 +56,20 @@ public final class EmbeddedLab implements WebLab {
         }
     }
 
-    /** A random prefix {@code 127.x.y.}, so that concurrent labs can use the same fixed ports. */
-    public static String loopbackNetwork() {
-        ThreadLocalRandom random = ThreadLocalRandom.current();
-        return "127." + random.nextInt(2, 255) + "." + random.nextInt(1, 255) + ".";
-    }
-
-    private String host(String appliance) {
-        return network + (11 + APPLIANCES.indexOf(appliance));
+    private int httpPort(String appliance) {
+        return ports.http(APPLIANCES.indexOf(appliance));
     }
 
     @Override
     public void enableHttp() throws IOException {
         for (String appliance : APPLIANCES) {
-            files(appliance).enableHttp(host(appliance));
+            files(appliance).enableHttp(LoopbackPorts.HOST, httpPort(appliance));
         }
     }
 
     @Override
     public Socket connectHttp(String appliance) throws IOException {
-        return new Socket(Cidr.literal("host", host(appliance)), HTTP_PORT);
+        return new Socket(Cidr.literal("host", LoopbackPorts.HOST), httpPort(appliance));
     }
 
     @Override
@@ -190,5 +183,6 @@ public final class EmbeddedLab implements WebLab {
         closed = true;
         agents.values().forEach(Process::destroyForcibly);
         folder.close();
+        ports.close();
     }
 }

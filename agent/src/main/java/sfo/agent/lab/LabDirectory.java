@@ -24,6 +24,9 @@ public final class LabDirectory implements AutoCloseable {
     private static final String OWNER = "owner";
     private static final String PROCESSES = "processes";
 
+    /** Leaves room for a control socket, whose path may have only about 100 bytes. The default of macOS is longer. */
+    private static final int LONGEST_PARENT = 50;
+
     private final Path path;
     private final boolean keep;
 
@@ -35,6 +38,9 @@ public final class LabDirectory implements AutoCloseable {
     /** Removes the leftovers of killed labs, and creates a directory. With {@code keep}, it survives {@link #close}. */
     public static LabDirectory make(boolean keep) throws IOException {
         Path parent = Path.of(System.getProperty("java.io.tmpdir", "/tmp")).toRealPath();
+        if (parent.toString().length() > LONGEST_PARENT) {
+            parent = Path.of("/tmp").toRealPath();
+        }
         removeStale(parent);
         LabDirectory folder = new LabDirectory(Files.createTempDirectory(parent, PREFIX), keep);
         Files.writeString(folder.path.resolve(OWNER), identity(ProcessHandle.current()) + "\n");

@@ -281,7 +281,7 @@ public final class NamespaceLab implements WebLab {
     @Override
     public void enableHttp() throws IOException {
         for (String appliance : all) {
-            files(appliance).enableHttp(LOOPBACK);
+            files(appliance).enableHttp(LOOPBACK, HTTP_PORT);
         }
     }
 

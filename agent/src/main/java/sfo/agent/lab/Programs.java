@@ -134,7 +134,8 @@ public final class Programs {
         List<String> all = new ArrayList<>(List.of("--socket", socket.toString()));
         all.addAll(words);
         // As in the launcher, the client uses one small jar and its own class archive.
-        List<String> own = new ArrayList<>(List.of("-Xint", "-XX:+UseTransparentHugePages", "-Xmx32m"));
+        List<String> own = new ArrayList<>(
+                List.of("-Xint", "-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages", "-Xmx32m"));
         own.addAll(archive("client.jsa"));
         Arrays.stream(classPath().split(java.io.File.pathSeparator, -1))
                 .filter(entry -> Path.of(entry).getFileName().toString().startsWith("protocol-"))

@@ -20,7 +20,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.join.JoinService;
 import sfo.agent.join.JoinToken;
-import sfo.agent.lab.EmbeddedLab;
 import sfo.agent.membership.HelloClient;
 import sfo.agent.membership.Introductions;
 import sfo.agent.membership.PeerRegistry;
@@ -30,15 +29,18 @@ import sfo.config.load.SettingsFile;
 import sfo.protocol.json.Json;
 import sfo.protocol.peer.Introduction;
 import sfo.protocol.peer.JoinRequest;
+import sfo.testing.HostTest;
 import sfo.testing.LongTest;
+import sfo.testing.Ports;
 
 /** Runs {@code sfo init} and {@code sfo join} against a real join service on loopback addresses. */
+@HostTest
 @Timeout(180)
 class SetupCommandsTest {
     @TempDir
     Path root = Path.of("set by JUnit");
 
-    private final String network = EmbeddedLab.loopbackNetwork();
+    private final String network = Ports.loopbackNetwork();
     private final List<JoinService> services = new ArrayList<>();
     private FakeConsole console = FakeConsole.script();
 

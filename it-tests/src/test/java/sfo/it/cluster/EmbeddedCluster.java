@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import sfo.agent.lab.AgentFiles;
-import sfo.agent.lab.EmbeddedLab;
 import sfo.agent.lab.EmbeddedWriter;
 import sfo.agent.lab.LabDirectory;
+import sfo.agent.lab.LoopbackPorts;
 import sfo.agent.lab.Programs;
 import sfo.agent.lab.Workload;
 import sfo.it.harness.CrashRound;
@@ -23,6 +23,7 @@ import sfo.it.harness.WireWatch;
 import sfo.ops.embedded.EmbeddedClient;
 import sfo.ops.embedded.World;
 import sfo.protocol.model.Share;
+import sfo.testing.Ports;
 
 /** Real agents on the embedded adapters, whose hosts are directories. It needs no privileges. */
 public final class EmbeddedCluster extends Cluster implements Network {
@@ -30,7 +31,7 @@ public final class EmbeddedCluster extends Cluster implements Network {
     public static final String FILE = "records";
 
     public final World world;
-    private final String network = EmbeddedLab.loopbackNetwork();
+    private final String network = Ports.loopbackNetwork();
     private final LabDirectory folder = LabDirectory.make(false);
     private final List<EmbeddedNode> nodes = new ArrayList<>();
 
@@ -54,6 +55,16 @@ public final class EmbeddedCluster extends Cluster implements Network {
     public void removeRelays() {
         nodes.forEach(node -> node.listenDirectlyOn(node.address()));
         writeSettings();
+    }
+
+    /** Like {@link #removeRelays}, but with all agents on 127.0.0.1. The quick tier may use no other address. */
+    public static void useOneAddress(Cluster cluster) {
+        if (cluster instanceof EmbeddedCluster embedded) {
+            LoopbackPorts ports = embedded.closeAtEnd(Unchecked.get(LoopbackPorts::reserve));
+            embedded.nodes.forEach(
+                    node -> node.listenDirectlyOn(ports.endpoint(embedded.nodes.indexOf(node), node.storageAddress())));
+            embedded.writeSettings();
+        }
     }
 
     /** Gives a stopped appliance another address in all settings files. Running agents still use the old one. */

@@ -26,6 +26,8 @@ public final class EmbeddedNode extends LocalNode {
     private final EmbeddedCluster cluster;
     private final World world;
     private String address;
+    private int port = PORT;
+    private int helloPort = HELLO;
     private List<Cable> cables;
     private boolean unplugged;
     private volatile boolean frozen;
@@ -43,6 +45,12 @@ public final class EmbeddedNode extends LocalNode {
                 new Cable(new InetSocketAddress(address, RELAYED_HELLO), new InetSocketAddress(address, HELLO)));
     }
 
+    void listenDirectlyOn(AgentFiles.At endpoint) {
+        listenDirectlyOn(endpoint.host());
+        port = endpoint.port();
+        helloPort = endpoint.helloPort();
+    }
+
     void listenDirectlyOn(String newAddress) {
         address = newAddress;
         cables = List.of();
@@ -54,10 +62,13 @@ public final class EmbeddedNode extends LocalNode {
         all.forEach(peer -> peers.put(
                 peer.name(),
                 new AgentFiles.At(
-                        peer.address, PORT, peer.cables.isEmpty() ? HELLO : RELAYED_HELLO, peer.storageAddress())));
+                        peer.address,
+                        peer.port,
+                        peer.cables.isEmpty() ? peer.helloPort : RELAYED_HELLO,
+                        peer.storageAddress())));
         peers.remove(name());
         files.write(
-                new AgentFiles.At(address, PORT, HELLO, storageAddress()),
+                new AgentFiles.At(address, port, helloPort, storageAddress()),
                 peers,
                 Cluster.WITNESS,
                 keys,

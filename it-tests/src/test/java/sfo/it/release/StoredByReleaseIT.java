@@ -11,6 +11,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import sfo.it.cluster.EmbeddedCluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.Wait;
@@ -30,7 +31,7 @@ class StoredByReleaseIT extends Scenario {
     @MethodSource("sfo.it.release.Release#older")
     @LongTest
     void normalPairServesAndFailsOver(Released release) throws Exception {
-        create(simulatedHosts().groupName(Fixtures.GROUP));
+        create(simulatedHosts().groupName(Fixtures.GROUP).beforeStart(EmbeddedCluster::useOneAddress));
         assertServesAsReported(a, "normal", unpack(release, "normal"));
         embedded().awaitNormal();
         assertThat(JsonOutput.fields(a, b)).containsAll(Files.readAllLines(release.fixture("json-output.txt")));

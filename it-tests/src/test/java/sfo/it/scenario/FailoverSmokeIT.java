@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import sfo.it.cluster.EmbeddedCluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Scenario;
@@ -13,7 +14,7 @@ import sfo.it.cluster.Scenario;
 class FailoverSmokeIT extends Scenario {
     @Test
     void noWriteIsLostInAFailoverAnUndoAndAMove() {
-        serve(anyCluster());
+        serve(anyCluster().beforeStart(EmbeddedCluster::useOneAddress));
         RunningClient writer = cluster.startWriter("records");
         writer.awaitWrite();
 
