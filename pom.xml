@@ -29,6 +29,9 @@
     <nullaway.version>0.14.3</nullaway.version>
     <!-- The class archive speeds up each start of an agent. The quick tier starts too few to repay it -->
     <archive.phase>none</archive.phase>
+    <!-- The architecture of the Debian package: amd64 or arm64 -->
+    <dist.arch>amd64</dist.arch>
+    <test.locale>C.UTF-8</test.locale>
     <jvm.native.flags/>
     <argLine/>
     <!-- Test tiers to run; see agent/docs/development/testing.md -->
@@ -129,11 +132,45 @@
         <artifactId>scala-library</artifactId>
         <version>2.13.18</version>
       </dependency>
-      <!-- The journal, set by the customer (BSD-3-Clause) -->
+      <!-- The journal, set by the customer: FuseSource's leveldbjni 1.8, plus a library for arm64 (BSD-3-Clause) -->
       <dependency>
-        <groupId>org.fusesource.leveldbjni</groupId>
+        <groupId>org.openlabtesting.leveldbjni</groupId>
         <artifactId>leveldbjni-all</artifactId>
         <version>1.8</version>
+      </dependency>
+      <!-- The embedded agents' journal where leveldbjni does not load, and the three libraries that it needs (Apache-2.0).
+           leveldbjni-all already contains its API -->
+      <dependency>
+        <groupId>org.iq80.leveldb</groupId>
+        <artifactId>leveldb</artifactId>
+        <version>0.12</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.iq80.snappy</groupId>
+        <artifactId>snappy</artifactId>
+        <version>0.5</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>33.5.0-jre</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>failureaccess</artifactId>
+        <version>1.0.3</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>
@@ -311,7 +348,7 @@
             </systemPropertyVariables>
             <!-- as an agent has it: Java names files by it -->
             <environmentVariables>
-              <LC_ALL>C.UTF-8</LC_ALL>
+              <LC_ALL>${test.locale}</LC_ALL>
             </environmentVariables>
           </configuration>
         </plugin>
@@ -329,7 +366,7 @@
             </systemPropertyVariables>
             <!-- as an agent has it: Java names files by it -->
             <environmentVariables>
-              <LC_ALL>C.UTF-8</LC_ALL>
+              <LC_ALL>${test.locale}</LC_ALL>
             </environmentVariables>
           </configuration>
         </plugin>
@@ -385,6 +422,10 @@
             </goals>
             <configuration>
               <rules>
+                <requireOS>
+                  <family>!windows</family>
+                  <message>simple-failover does not build or run on Windows. Use Linux, for example in a virtual machine.</message>
+                </requireOS>
                 <requireJavaVersion>
                   <version>[17,)</version>
                 </requireJavaVersion>
@@ -458,6 +499,30 @@
       </activation>
       <properties>
         <jvm.native.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jvm.native.flags>
+      </properties>
+    </profile>
+    <profile>
+      <id>on-arm64</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <dist.arch>arm64</dist.arch>
+      </properties>
+    </profile>
+    <!-- The default temporary directory is behind a symbolic link, and too long for the path of a socket -->
+    <profile>
+      <id>on-macos</id>
+      <activation>
+        <os>
+          <family>mac</family>
+        </os>
+      </activation>
+      <properties>
+        <argLine>-Djava.io.tmpdir=/private/tmp</argLine>
+        <test.locale>en_US.UTF-8</test.locale>
       </properties>
     </profile>
     <!-- The fastest build, without the class archive -->

@@ -45,8 +45,33 @@
       <artifactId>scala-library</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.fusesource.leveldbjni</groupId>
+      <groupId>org.openlabtesting.leveldbjni</groupId>
       <artifactId>leveldbjni-all</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.iq80.leveldb</groupId>
+      <artifactId>leveldb</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.iq80.snappy</groupId>
+      <artifactId>snappy</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+    </dependency>
+    <!-- The compiler reads them on Guava's classes -->
+    <dependency>
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
+      <version>${errorprone.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>failureaccess</artifactId>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -250,6 +275,7 @@
                     <argument>${java.home}</argument>
                     <argument>${project.version}</argument>
                     <argument>${project.build.outputTimestamp}</argument>
+                    <argument>${dist.arch}</argument>
                     <classpath/>
                   </arguments>
                 </configuration>
@@ -316,8 +342,8 @@
                   <goal>jdeb</goal>
                 </goals>
                 <configuration>
-                  <deb>${project.build.directory}/simple-failover_${project.version}_amd64.deb</deb>
-                  <controlDir>${project.basedir}/src/dist/deb</controlDir>
+                  <deb>${project.build.directory}/simple-failover_${project.version}_${dist.arch}.deb</deb>
+                  <controlDir>${dist}/control</controlDir>
                   <changesOut>${dist}/simple-failover.changes</changesOut>
                   <attach>false</attach>
                   <dataSet>

@@ -14,6 +14,7 @@
   <properties>
     <!-- Many of these tests wait for a daemon's timers. -->
     <junit.lanes>6</junit.lanes>
+    <c.required.arch/>
   </properties>
 
   <dependencies>
@@ -61,6 +62,7 @@
               <executable>${project.basedir}/src/main/c/build.sh</executable>
               <arguments>
                 <argument>${project.build.outputDirectory}/sfo/ops/server</argument>
+                <argument>${c.required.arch}</argument>
               </arguments>
             </configuration>
           </execution>
@@ -77,4 +79,14 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- A package is never built without the C libraries -->
+    <profile>
+      <id>dist</id>
+      <properties>
+        <c.required.arch>${dist.arch}</c.required.arch>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -1,9 +1,9 @@
 #!/bin/sh
 # Builds the tarball, and the file tree of the Debian package. Called by the Maven profile "dist".
-#   assemble.sh JAVA_HOME VERSION TIMESTAMP CLASS_PATH
+#   assemble.sh JAVA_HOME VERSION TIMESTAMP ARCHITECTURE CLASS_PATH
 set -eu
 umask 022
-jdk=$1 version=$2 timestamp=$3 class_path=$4
+jdk=$1 version=$2 timestamp=$3 architecture=$4 class_path=$5
 cd "$(dirname "$0")/../.."
 dist=$PWD/target/dist
 name=simple-failover
@@ -71,8 +71,19 @@ collect_licences "$tree/lib"
 install_manual "$tree"
 install_help "$tree/share"
 cp -r systemd needrestart.conf "$tree/agent"
-link_runtime "$tree"
-pack "target/$name-$version-linux-amd64.tar.gz" "$dist" --gzip "$name-$version"
+case $architecture-$(uname -m) in
+amd64-x86_64 | arm64-aarch64)
+    link_runtime "$tree"
+    pack "target/$name-$version-linux-$architecture.tar.gz" "$dist" --gzip "$name-$version"
+    ;;
+*) echo "A cross build makes no tarball, because that needs a Java runtime for $architecture." ;;
+esac
+
+# The C code needs the newest symbol version that it was linked against.
+glibc=$(unzip -p "$tree/lib/ops-adapters-$version.jar" "sfo/ops/server/$architecture/*" | grep -aoE 'GLIBC_[0-9.]+' | sort -V | tail -n 1)
+: "${glibc:?the jar of ops-adapters has no C libraries for $architecture}"
+cp -r src/dist/deb "$dist/control"
+sed -i "s/@ARCHITECTURE@/$architecture/; s/@GLIBC@/${glibc#GLIBC_}/" "$dist/control/control"
 
 deb=$dist/deb
 doc=$deb/usr/share/doc/$name

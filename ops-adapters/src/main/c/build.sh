@@ -1,24 +1,57 @@
 #!/bin/sh
-# build.sh DIRECTORY
-# Compiles the libraries that are preloaded into a group's servers, and the helper programs. Maven packs them into the module's jar.
+# build.sh DIRECTORY [amd64|arm64]
+# Compiles the libraries that are preloaded into a group's servers, and the helper programs, into DIRECTORY/ARCHITECTURE.
+# Maven packs them into the module's jar. This machine's architecture is built if possible. One that is named is required.
 set -eu
-command -v gcc >/dev/null || {
-    echo "the build needs a C compiler; on Debian, run: apt-get install gcc libc6-dev" >&2
-    exit 1
+sources=${0%/*} directory=$1 required=${2:-}
+
+# Prints the architecture for which a compiler can build these sources, or nothing.
+target_of() {
+    [ "$(uname -s)" = Linux ] || return 0
+    echo 'int main(void) { return gettid() + SYS_pidfd_open + RTLD_DEEPBIND; }' |
+        "$1" -D_GNU_SOURCE -include dlfcn.h -include unistd.h -include sys/syscall.h -Werror -fsyntax-only -x c - 2>/dev/null || return 0
+    case $("$1" -dumpmachine) in
+    x86_64-*) echo amd64 ;;
+    aarch64-*) echo arm64 ;;
+    esac
 }
-mkdir -p "$1"
-for source in "${0%/*}"/*.c; do
-    name=${source##*/}
-    # _FORTIFY_SOURCE would define some of the functions that the libraries replace.
-    gcc -std=gnu11 -O2 -Wall -Wextra -Werror -U_FORTIFY_SOURCE -fstack-protector-strong -fPIC -shared -s \
-        -Wl,-z,relro,-z,now -o "$1/${name%.c}.so" "$source"
-done
-for program in backing-guard flush-time log-limit volume-probe; do
-    gcc -std=gnu11 -O2 -Wall -Wextra -Werror -fstack-protector-strong -fPIE -pie -s \
-        -Wl,-z,relro,-z,now -o "$1/$program" "${0%/*}/programs/$program.c"
-done
-nfs=${0%/*}/nfs
-gcc -std=gnu11 -O2 -Wall -Wextra -Werror -U_FORTIFY_SOURCE -fstack-protector-strong -fPIC -shared -s -fvisibility=hidden \
-    -Wl,-z,relro,-z,now -o "$1/ganesha-recovery.so" "$nfs/ganesha.c" "$nfs/recovery.c" "$nfs/rpc.c"
-gcc -std=gnu11 -O2 -Wall -Wextra -Werror -fstack-protector-strong -fPIE -pie -s \
-    -Wl,-z,relro,-z,now -o "$1/nfsd-recovery" "$nfs/nfsd.c" "$nfs/queue.c" "$nfs/recovery.c" "$nfs/rpc.c"
+
+# compile FILE ARGUMENT... A plain char would be unsigned on arm64.
+compile() {
+    file=$1
+    shift
+    "$compiler" -std=gnu11 -O2 -Wall -Wextra -Werror -fsigned-char -fstack-protector-strong -s -Wl,-z,relro,-z,now -o "$output/$file" "$@"
+}
+
+# _FORTIFY_SOURCE would define some of the functions that the libraries replace.
+library() { compile "$@" -U_FORTIFY_SOURCE -fPIC -shared; }
+program() { compile "$@" -fPIE -pie; }
+
+# build COMPILER ARCHITECTURE
+build() {
+    compiler=$1 output=$directory/$2 nfs=$sources/nfs
+    mkdir -p "$output"
+    for source in "$sources"/*.c; do library "$(basename "$source" .c).so" "$source"; done
+    for source in "$sources"/programs/*.c; do program "$(basename "$source" .c)" "$source"; done
+    library ganesha-recovery.so -fvisibility=hidden "$nfs/ganesha.c" "$nfs/recovery.c" "$nfs/rpc.c"
+    program nfsd-recovery "$nfs/nfsd.c" "$nfs/queue.c" "$nfs/recovery.c" "$nfs/rpc.c"
+}
+
+own=$(target_of gcc)
+case $required in
+"" | "$own") cross= ;;
+amd64) cross=x86_64-linux-gnu ;;
+arm64) cross=aarch64-linux-gnu ;;
+*) echo "architecture \"$required\": expected amd64 or arm64" >&2 && exit 2 ;;
+esac
+if [ -n "$cross" ] && [ "$(target_of "$cross-gcc")" != "$required" ]; then
+    packages="gcc-$(echo "$cross" | tr _ -) libc6-dev-$required-cross"
+    [ "$(uname -m)" != "${cross%%-*}" ] || packages="gcc libc6-dev"
+    echo "a build for $required needs Linux and a C compiler; on Debian, run: apt-get install $packages" >&2
+    exit 1
+fi
+
+rm -rf "$directory/amd64" "$directory/arm64"
+[ -z "$own" ] || build gcc "$own"
+[ -z "$cross" ] || build "$cross-gcc" "$required"
+[ -n "$own$cross" ] || echo "No C compiler for Linux on amd64 or arm64: this build cannot run real servers."

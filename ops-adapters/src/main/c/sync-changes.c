@@ -193,7 +193,7 @@ static int opened(int fd, int flags) {
         return finish(finish(REAL(name) arguments, destination), source); \
     }
 
-/* On amd64, the large-file variant of a function is the same function. */
+/* On 64-bit Linux, the large-file variant of a function is the same function. */
 #define ALSO(name, as) __typeof__(name) as __attribute__((alias(#name), copy(name)));
 
 /* NFS-Ganesha loads its file system module with RTLD_DEEPBIND, which would bypass this library. */

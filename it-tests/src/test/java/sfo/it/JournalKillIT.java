@@ -13,6 +13,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.Shell;
 import sfo.it.harness.JournalWriter;
@@ -29,13 +31,18 @@ class JournalKillIT extends Scenario {
         writeAndInterrupt(12, data, () -> Shell.LOCAL, ProcessHandle::destroyForcibly);
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     @HostTest
-    void survivesAPowerCutThatLosesUnflushedWrites() throws Exception {
+    void survivesAPowerCutThatLosesUnflushedWrites(boolean javaLibrary) throws Exception {
         create(localServers().disks(64));
         Supplier<Shell> boot = () -> {
             a.boot();
             a.sh("d=" + a.disk().device() + "; blkid $d || mkfs.ext4 -q $d; mount --mkdir $d /run/journal");
+            if (javaLibrary) {
+                // The native library cannot be loaded from there.
+                a.sh("mount -o remount,noexec /run/journal");
+            }
             return a;
         };
         writeAndInterrupt(4, Path.of("/run/journal"), boot, writer -> a.cutPower());

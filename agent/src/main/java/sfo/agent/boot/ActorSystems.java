@@ -93,6 +93,9 @@ final class ActorSystems implements AutoCloseable {
      * power.
      */
     private static void boundSilence() {
+        if (!Native.isAvailable()) {
+            return;
+        }
         try {
             Native.boundOwnSilence(PEER_TCP_TIMEOUT);
         } catch (IOException e) {

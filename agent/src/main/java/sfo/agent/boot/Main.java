@@ -130,7 +130,7 @@ public final class Main implements Runnable {
 
     private static void run(Settings settings, Function<Settings, List<Part>> parts) {
         long start = System.nanoTime();
-        NativeLibraries.systemCalls(settings.data());
+        NativeLibraries.load(settings);
         PeerRegistry registry = new PeerRegistry(settings);
         Agent agent = Agent.start(registry, parts.apply(registry.settings()));
         Runtime.getRuntime().addShutdownHook(new Thread(() -> end(agent), "end"));

@@ -90,7 +90,7 @@ public final class Demo implements Callable<Integer> {
     @Override
     public Integer call() {
         if (listPackages) {
-            Machine.PACKAGES.forEach(out::println);
+            Machine.packages().forEach(out::println);
             return 0;
         }
         if (mode != Mode.embedded) {

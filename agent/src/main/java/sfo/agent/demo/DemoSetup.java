@@ -23,6 +23,9 @@ final class DemoSetup {
         boolean confirm(String question) throws IOException;
 
         void install(List<String> packages) throws IOException;
+
+        /** Compiles the C libraries, unless the build has them. */
+        void completeBuild() throws IOException;
     }
 
     private DemoSetup() {}
@@ -36,6 +39,7 @@ final class DemoSetup {
         try {
             List<String> missing = environment.missingPackages();
             if (missing.isEmpty()) {
+                environment.completeBuild();
                 return Optional.empty();
             }
             String names = String.join(" ", missing);
@@ -48,6 +52,7 @@ final class DemoSetup {
                 return Optional.of("these packages are not installed: " + names);
             }
             environment.install(missing);
+            environment.completeBuild();
             return Optional.empty();
         } catch (IOException e) {
             return Optional.of(String.valueOf(e.getMessage()));
@@ -85,6 +90,11 @@ final class DemoSetup {
         @Override
         public void install(List<String> packages) throws IOException {
             Machine.install(packages, progress);
+        }
+
+        @Override
+        public void completeBuild() throws IOException {
+            Machine.completeBuild(progress);
         }
     }
 }

@@ -1,6 +1,7 @@
 package sfo.agent.demo;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -8,8 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Architecture;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.packages.Apt;
 
@@ -18,7 +22,7 @@ public final class Machine {
     private static final Exec EXEC = new Exec();
 
     /** The Debian packages that the lab's agents and clients need. */
-    static final List<String> PACKAGES = List.of(
+    private static final List<String> PACKAGES = List.of(
             "iproute2",
             "util-linux",
             "mount",
@@ -39,10 +43,46 @@ public final class Machine {
 
     private Machine() {}
 
+    /** The Debian packages for a lab in namespaces. They include the compiler if this build was made without one. */
+    static List<String> packages() {
+        return Bundled.isBuilt()
+                ? PACKAGES
+                : Stream.concat(PACKAGES.stream(), Stream.of("gcc", "libc6-dev"))
+                        .toList();
+    }
+
+    /** Adds the C libraries to a checkout that was built without a compiler. Agents that start afterwards have them. */
+    static void completeBuild(Consumer<String> say) throws IOException {
+        if (Bundled.isBuilt()) {
+            return;
+        }
+        Path jar = Path.of(URI.create(Bundled.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .toString()));
+        Path script = jar.resolveSibling("../src/main/c/add-to-jar.sh").normalize();
+        if (!Files.exists(script)) {
+            throw new IOException(jar + " has no C libraries for this processor");
+        }
+        say.accept("Compiling the C libraries");
+        try {
+            String architecture = Architecture.current().orElseThrow().debianName();
+            EXEC.need(
+                    Call.within(Duration.ofMinutes(10)),
+                    script.toString(),
+                    System.getProperty("java.home"),
+                    jar.toString(),
+                    architecture);
+        } catch (HostException e) {
+            throw new IOException("cannot compile the C libraries: " + e.getMessage(), e);
+        }
+    }
+
     /** Why this machine cannot run appliances in namespaces, even with all packages installed; empty if it can. */
     public static Optional<String> noNamespaces() {
-        if (!System.getProperty("os.name", "").equals("Linux")) {
-            return Optional.of("this is " + System.getProperty("os.name") + ", not Linux");
+        if (Architecture.current().isEmpty()) {
+            return Optional.of(Architecture.unsupported());
         }
         try {
             Object uid = Files.getAttribute(Path.of("/proc/self"), "unix:uid");
@@ -80,7 +120,7 @@ public final class Machine {
      */
     public static List<String> missingPackages() throws IOException {
         try {
-            return new Apt(EXEC, Path.of("/")).missing(PACKAGES);
+            return new Apt(EXEC, Path.of("/")).missing(packages());
         } catch (HostException e) {
             throw new IOException("cannot query Debian packages: " + e.getMessage(), e);
         }

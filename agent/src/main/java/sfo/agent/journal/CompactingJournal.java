@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
+import org.iq80.leveldb.DBFactory;
 import org.iq80.leveldb.DBIterator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +40,11 @@ public final class CompactingJournal extends LeveldbJournal {
 
     public CompactingJournal(Config config) {
         super(config);
+    }
+
+    @Override
+    public DBFactory leveldbFactory() {
+        return LevelDb.library(leveldbDir().toPath().resolveSibling(""));
     }
 
     /** Writes the events. Only edits of a group count towards a compaction, so failover steps never trigger one. */

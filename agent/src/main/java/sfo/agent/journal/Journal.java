@@ -17,15 +17,14 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.fusesource.leveldbjni.JniDBFactory;
 import org.iq80.leveldb.DB;
 import org.iq80.leveldb.DBException;
+import org.iq80.leveldb.DBFactory;
 import org.iq80.leveldb.DBIterator;
 import org.iq80.leveldb.Options;
 import org.iq80.leveldb.ReadOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import sfo.agent.startup.NativeLibraries;
 import sfo.agent.startup.StartRefused;
 import sfo.ops.exec.Durable;
 import sfo.protocol.events.GroupEvent;
@@ -49,6 +48,7 @@ public final class Journal {
     /** Names the safety copy until a repair has succeeded. */
     private static final String REPAIRING = "REPAIRING";
 
+    private final DBFactory library;
     private final Path data;
     private final Path folder;
     private final String appliance;
@@ -58,7 +58,8 @@ public final class Journal {
 
     private int edits;
 
-    private Journal(Path data, String appliance, boolean witness) {
+    private Journal(DBFactory library, Path data, String appliance, boolean witness) {
+        this.library = library;
         this.data = data;
         this.appliance = appliance;
         this.witness = witness;
@@ -73,10 +74,16 @@ public final class Journal {
      *     unreadable even after a repair; its contents are preserved
      */
     public static Optional<JournalRepair> check(Path data, String appliance, boolean witness) {
-        Journal journal = new Journal(data, appliance, witness);
+        return check(LevelDb.library(data), data, appliance, witness);
+    }
+
+    static Optional<JournalRepair> check(DBFactory library, Path data, String appliance, boolean witness) {
+        Journal journal = new Journal(library, data, appliance, witness);
         try {
-            NativeLibraries.journal(data);
             journal.owned();
+            if (!(library instanceof JavaLevelDb)) {
+                TableSizes.correct(journal.folder);
+            }
             journal.openAndRead();
             journal.compact();
             return journal.repaired();
@@ -177,7 +184,7 @@ public final class Journal {
 
     /** Reads every block and verifies its checksum. Opening the database reads only the log, not the tables. */
     private void read() throws IOException {
-        try (DB db = JniDBFactory.factory.open(
+        try (DB db = library.open(
                 folder.toFile(), new Options().createIfMissing(true).paranoidChecks(true))) {
             ReadOptions verified = new ReadOptions().verifyChecksums(true).fillCache(false);
             try (DBIterator all = db.iterator(verified)) {
@@ -199,7 +206,7 @@ public final class Journal {
         if (edits < Compaction.THRESHOLD * 4) {
             return;
         }
-        try (DB db = JniDBFactory.factory.open(folder.toFile(), new Options())) {
+        try (DB db = library.open(folder.toFile(), new Options())) {
             int removed = Compaction.run(db, 0, Integer.MAX_VALUE);
             if (removed > 0) {
                 db.compactRange(null, null);
@@ -278,7 +285,7 @@ public final class Journal {
                     JournalLog.keepWhatIsGood(written);
                 }
             }
-            JniDBFactory.factory.repair(folder.toFile(), new Options().createIfMissing(true));
+            library.repair(folder.toFile(), new Options().createIfMissing(true));
             read();
         } catch (IOException | DBException e) {
             throw new StartRefused(

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 import sfo.ops.exec.Durable;
 
@@ -39,6 +40,18 @@ final class JournalLog {
     }
 
     private JournalLog() {}
+
+    /** Replaces each record. A manifest has the same format as a log. */
+    static void rewriteIfIntact(Path log, UnaryOperator<byte[]> change) throws IOException {
+        List<byte[]> records = new ArrayList<>();
+        if (read(Files.readAllBytes(log), records)) {
+            Durable.write(log, written(records.stream().map(change).toList()));
+        }
+    }
+
+    static boolean isIntact(Path log) throws IOException {
+        return read(Files.readAllBytes(log), new ArrayList<>());
+    }
 
     /** Rewrites the log with only its complete and intact records, in order. */
     static void keepWhatIsGood(Path log) throws IOException {

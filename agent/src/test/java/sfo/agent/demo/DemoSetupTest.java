@@ -15,6 +15,7 @@ class DemoSetupTest {
         boolean apt = true;
         boolean agrees;
         boolean offline;
+        boolean compiled = true;
         final List<String> calls = new ArrayList<>();
 
         @Override
@@ -44,6 +45,13 @@ class DemoSetupTest {
                 throw new IOException("no network");
             }
             calls.add("install " + packages);
+        }
+
+        @Override
+        public void completeBuild() {
+            if (!compiled) {
+                calls.add("compile");
+            }
         }
     }
 
@@ -83,6 +91,16 @@ class DemoSetupTest {
         machine.obstacle = Optional.of("not root");
         assertThat(DemoSetup.prepare(machine, true)).contains("not root");
         assertThat(machine.calls).isEmpty();
+    }
+
+    @Test
+    void compilesOnceTheCompilerIsInstalled() {
+        machine.compiled = false;
+        machine.missing = List.of("gcc");
+        assertThat(DemoSetup.prepare(machine, true)).isEmpty();
+        machine.missing = List.of();
+        assertThat(DemoSetup.prepare(machine, false)).isEmpty();
+        assertThat(machine.calls).containsExactly("install [gcc]", "compile", "compile");
     }
 
     @Test

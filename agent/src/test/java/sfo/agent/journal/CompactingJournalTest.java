@@ -29,7 +29,8 @@ class CompactingJournalTest {
     void startSystem(@TempDir Path dir) {
         system = ActorSystem.create(
                 "journal",
-                ConfigFactory.parseMap(Map.of("sfo-runtime.journal", dir.toString()))
+                ConfigFactory.parseMap(Map.of(
+                                "sfo-runtime.journal", dir.resolve("journal").toString()))
                         .withFallback(ConfigFactory.parseResources("persistence.conf"))
                         .resolve());
     }

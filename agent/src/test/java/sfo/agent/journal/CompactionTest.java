@@ -83,6 +83,8 @@ class CompactionTest {
                         plugin,
                         "akka.persistence.journal.leveldb.fsync",
                         "off",
+                        "akka.persistence.journal.leveldb.native",
+                        !(LevelDb.library(data) instanceof JavaLevelDb),
                         "akka.persistence.journal.leveldb.dir",
                         data.resolve("journal").toString()))
                 .withFallback(ConfigFactory.parseResources("persistence.conf"))

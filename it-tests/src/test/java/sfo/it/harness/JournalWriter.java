@@ -2,11 +2,11 @@ package sfo.it.harness;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import org.fusesource.leveldbjni.JniDBFactory;
 import org.iq80.leveldb.DB;
 import org.iq80.leveldb.Options;
 import org.iq80.leveldb.WriteOptions;
 import sfo.agent.journal.Journal;
+import sfo.agent.journal.LevelDb;
 
 /** Checks a journal as an agent does, and prints the number of consecutive events from the previous round. Then appends events with synchronous writes, as Akka does, until it is killed. */
 public final class JournalWriter {
@@ -16,7 +16,7 @@ public final class JournalWriter {
         Path data = Path.of(words[0]);
         int round = Integer.parseInt(words[1]);
         System.out.println(Journal.check(data, "a", false).isPresent() ? "damaged" : "good");
-        try (DB db = JniDBFactory.factory.open(data.resolve("journal").toFile(), new Options())) {
+        try (DB db = LevelDb.library(data).open(data.resolve("journal").toFile(), new Options())) {
             int found = 0;
             while (db.get(key(round - 1, found)) != null) {
                 found++;

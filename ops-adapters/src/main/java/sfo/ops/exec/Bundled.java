@@ -49,12 +49,29 @@ public final class Bundled {
         return path;
     }
 
-    private String unpack() throws HostException {
-        try (InputStream in = Bundled.class.getResourceAsStream("/sfo/ops/server/" + name)) {
+    /** False if this build was made without a C compiler, or for another architecture. */
+    public static boolean isBuilt() {
+        return Bundled.class.getResource(resource(BACKING_GUARD.name)) != null;
+    }
+
+    /** The contents of a library or program for this host. */
+    public static byte[] read(String name) throws IOException {
+        try (InputStream in = Bundled.class.getResourceAsStream(resource(name))) {
             if (in == null) {
-                throw new HostException("the bundled file " + name + " is missing; reinstall the agent package");
+                throw new IOException("this build lacks " + resource(name) + "; reinstall the agent package");
             }
-            byte[] program = in.readAllBytes();
+            return in.readAllBytes();
+        }
+    }
+
+    private static String resource(String name) {
+        return "/sfo/ops/server/"
+                + Architecture.current().map(Architecture::debianName).orElse("unsupported") + "/" + name;
+    }
+
+    private String unpack() throws HostException {
+        try {
+            byte[] program = read(name);
             Path descriptors = Path.of("/proc/self/fd").toRealPath();
             int fd = createFile();
             if (C.write(fd, program, new NativeLong(program.length)).intValue() != program.length) {

@@ -57,8 +57,8 @@ public final class Exec {
 
     static {
         // The default starts each command through jspawnhelper. That is slower, and the helper refuses to work for a
-        // running JVM once the JDK on disk has been updated. VFORK is deprecated in JDK 25.
-        if (System.getProperty(LAUNCH) == null) {
+        // running JVM once the JDK on disk has been updated. VFORK is deprecated in JDK 25, and only Linux has it.
+        if (System.getProperty(LAUNCH) == null && Architecture.current().isPresent()) {
             System.setProperty(LAUNCH, Runtime.version().feature() < 25 ? "VFORK" : "FORK");
         }
     }

@@ -115,7 +115,22 @@ public final class Native {
      */
     public record Tcp(int fd, Optional<Duration> silence, long transferred, Duration sinceSent, boolean unanswered) {}
 
+    private static final boolean AVAILABLE = Architecture.current().isPresent() && loads();
+
     private Native() {}
+
+    /** Whether Linux system calls can be made. Only agents on the embedded adapters run without them. */
+    public static boolean isAvailable() {
+        return AVAILABLE;
+    }
+
+    private static boolean loads() {
+        try {
+            return com.sun.jna.Native.LONG_SIZE == Long.BYTES;
+        } catch (LinkageError noLibrary) {
+            return false;
+        }
+    }
 
     /**
      * Returns the TCP sockets of process {@code pid}, after setting each to time out when its peer is silent for
@@ -238,8 +253,11 @@ public final class Native {
         }
     }
 
-    /** The number of free inodes; empty if the file system has no such limit. */
+    /** The number of free inodes; empty if the file system has no such limit, or system calls are not available. */
     public static OptionalLong freeFiles(Path on) throws IOException {
+        if (!AVAILABLE) {
+            return OptionalLong.empty();
+        }
         ByteBuffer found = ByteBuffer.allocateDirect(STATVFS_BYTES).order(ByteOrder.nativeOrder());
         try {
             C.statvfs(on.toString(), found);

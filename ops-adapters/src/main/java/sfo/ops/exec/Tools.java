@@ -39,7 +39,10 @@ public final class Tools {
             if (!hasModule(module)) {
                 lacks.add(new Lack(
                         "the kernel module " + module,
-                        "boot a kernel that includes this module, such as linux-image-amd64"));
+                        "boot a kernel that includes this module, such as linux-image-"
+                                + Architecture.current()
+                                        .orElse(Architecture.AMD64)
+                                        .debianName()));
             }
         }
         return lacks;

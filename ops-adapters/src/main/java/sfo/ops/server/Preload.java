@@ -1,13 +1,13 @@
 package sfo.ops.server;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
 import sfo.ops.server.GroupServers.Server;
 
 /** The libraries that are preloaded into a group's servers (ADR 0010). Their sources are in {@code src/main/c}. */
@@ -40,11 +40,8 @@ public enum Preload {
     /** Copies a bundled library or program to the server's directory. */
     public static void unpack(Server server, String name) throws HostException {
         Path copy = server.file(name);
-        try (InputStream in = Preload.class.getResourceAsStream(name)) {
-            if (in == null) {
-                throw new HostException("the bundled file " + name + " is missing; reinstall the agent package");
-            }
-            Files.write(copy, in.readAllBytes());
+        try {
+            Files.write(copy, Bundled.read(name));
         } catch (IOException e) {
             throw new HostException("cannot write " + copy + ": " + e.getMessage(), e);
         }

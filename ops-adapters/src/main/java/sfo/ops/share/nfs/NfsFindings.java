@@ -8,9 +8,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Architecture;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
@@ -30,9 +30,7 @@ public final class NfsFindings {
     private final List<Path> vfsModules;
 
     public NfsFindings() {
-        this(Stream.of("/usr/lib/x86_64-linux-gnu", "/usr/lib64", "/usr/lib")
-                .map(directory -> Path.of(directory, "ganesha", "libfsalvfs.so"))
-                .toList());
+        this(Architecture.libraryPaths("ganesha/libfsalvfs.so"));
     }
 
     /** @param vfsModules where Ganesha's VFS module may be installed */

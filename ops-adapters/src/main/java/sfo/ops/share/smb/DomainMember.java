@@ -7,10 +7,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.exec.Architecture;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.SecretFile;
 import sfo.ops.exec.Tools;
@@ -39,8 +39,7 @@ public final class DomainMember {
 
     public static List<Lack> lacks() {
         List<Lack> lacks = Tools.lacks(Map.of("winbindd", "winbind", "net", "samba-common-bin"));
-        if (Stream.of("/lib/x86_64-linux-gnu", "/usr/lib/x86_64-linux-gnu", "/usr/lib64", "/usr/lib")
-                .noneMatch(folder -> Files.exists(Path.of(folder, "libnss_winbind.so.2")))) {
+        if (Architecture.libraryPaths("libnss_winbind.so.2").stream().noneMatch(Files::exists)) {
             lacks.add(new Lack("the library libnss_winbind.so.2", "apt-get install libnss-winbind"));
         }
         return lacks;

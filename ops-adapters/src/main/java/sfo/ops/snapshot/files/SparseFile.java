@@ -1,7 +1,6 @@
 package sfo.ops.snapshot.files;
 
 import com.sun.jna.NativeLong;
-import com.sun.jna.Platform;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -13,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.Set;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Native;
 
 /** An open file, with the Linux calls for holes and clones. Where those are not supported, the whole file counts as data. */
 public final class SparseFile implements AutoCloseable {
@@ -58,7 +58,7 @@ public final class SparseFile implements AutoCloseable {
     private SparseFile(Path file, FileChannel channel, int flags) {
         this.channel = channel;
         this.descriptor =
-                Platform.isLinux() ? C.open(Tree.terminated(file.toAbsolutePath()), flags | O_NONBLOCK_CLOEXEC) : -1;
+                Native.isAvailable() ? C.open(Tree.terminated(file.toAbsolutePath()), flags | O_NONBLOCK_CLOEXEC) : -1;
     }
 
     public static SparseFile reading(Path file) throws IOException {

@@ -5,7 +5,6 @@ import static sfo.ops.Samples.GROUP;
 import static sfo.ops.Samples.claim;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
-import sfo.ops.server.Preload;
+import sfo.ops.exec.Bundled;
 import sfo.ops.volume.qemu.MirrorPair;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.plan.Facts;
@@ -83,9 +82,7 @@ class WritebackTest extends Sandbox {
     /** xfs_io with the servers' library and client durability, told that the kernel is old. */
     private List<String> onOlderKernel() throws IOException {
         Files.writeString(dir.resolve("rules"), "-" + dir + "/\n");
-        try (InputStream library = Preload.class.getResourceAsStream("sync-changes.so")) {
-            Files.copy(library, dir.resolve("library.so"));
-        }
+        Files.write(dir.resolve("library.so"), Bundled.read("sync-changes.so"));
         return List.of(
                 ("setarch --uname-2.6 env -C " + dir + " LD_PRELOAD=./library.so SFO_FLUSH_RULES=rules xfs_io -f")
                         .split(" "));

@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.fusesource.leveldbjni.JniDBFactory;
 import org.iq80.leveldb.DB;
+import org.iq80.leveldb.DBFactory;
 import org.iq80.leveldb.DBIterator;
 import org.iq80.leveldb.Options;
 import org.iq80.leveldb.WriteOptions;
@@ -35,13 +35,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.startup.StartRefused;
 import sfo.protocol.events.GroupEvent;
 
-class JournalTest {
+/** What the check at startup does with either implementation of LevelDB. */
+abstract class JournalContract {
     private static final int EVENTS = 20;
 
     @TempDir
     Path data = Path.of("set by JUnit");
 
-    private Path journal = Path.of("set below");
+    Path journal = Path.of("set below");
+
+    abstract DBFactory library();
 
     @BeforeEach
     void folder() {
@@ -50,10 +53,9 @@ class JournalTest {
 
     @Test
     void createsANewJournalWithItsOwner() {
-        assertThat(Journal.check(data, "a", false)).isEmpty();
+        assertThat(Journal.check(library(), data, "a", false)).isEmpty();
         assertThat(journal.resolve("OWNER")).hasContent("a");
-        assertThat(data.resolve("native/libleveldbjni.so")).exists();
-        assertThat(Journal.check(data, "a", false)).isEmpty();
+        assertThat(Journal.check(library(), data, "a", false)).isEmpty();
     }
 
     @Test
@@ -61,14 +63,14 @@ class JournalTest {
         Path log = damagedLog();
         byte[] damaged = Files.readAllBytes(log);
 
-        JournalRepair repair = Journal.check(data, "a", false).orElseThrow();
+        JournalRepair repair = Journal.check(library(), data, "a", false).orElseThrow();
 
         assertThat(repair.found()).contains("Corruption");
         assertThat(repair.copy().resolve(log.getFileName())).hasBinaryContent(damaged);
-        assertThat(Journal.check(data, "a", false)).contains(repair);
+        assertThat(Journal.check(library(), data, "a", false)).contains(repair);
         assertThat(read(0)).contains("event 0");
         Journal.acknowledgeRepair(data);
-        assertThat(Journal.check(data, "a", false)).isEmpty();
+        assertThat(Journal.check(library(), data, "a", false)).isEmpty();
     }
 
     @Test
@@ -99,25 +101,25 @@ class JournalTest {
                         .setPayload(ByteString.copyFromUtf8("{}"))
                         .setPayloadManifest(ByteString.copyFromUtf8(type)))
                 .build();
-        try (DB db = JniDBFactory.factory.open(journal.toFile(), new Options())) {
+        try (DB db = library().open(journal.toFile(), new Options())) {
             db.put(key.array(), event.toByteArray(), new WriteOptions().sync(true));
         }
     }
 
     @Test
     void reportsAndPreservesEventOfNewerVersion() throws IOException {
-        Journal.check(data, "a", false);
+        Journal.check(library(), data, "a", false);
         store(7, GroupEvent.Released.class.getName());
-        assertThat(Journal.check(data, "a", false)).isEmpty();
+        assertThat(Journal.check(library(), data, "a", false)).isEmpty();
         store(8, GroupEvent.class.getName() + "$Moved#2");
         for (int i = 0; i < 2; i++) {
-            assertThatThrownBy(() -> Journal.check(data, "a", false))
+            assertThatThrownBy(() -> Journal.check(library(), data, "a", false))
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContaining("\"sfo.protocol.events.GroupEvent$Moved#2\" (number 8 of group-web)")
                     .hasMessageContaining("Install that version");
         }
         assertThat(data.resolve("journal.repaired")).doesNotExist();
-        try (DB db = JniDBFactory.factory.open(journal.toFile(), new Options())) {
+        try (DB db = library().open(journal.toFile(), new Options())) {
             assertThat(db.get(ByteBuffer.allocate(20)
                             .putInt(11)
                             .putLong(8)
@@ -128,7 +130,7 @@ class JournalTest {
     }
 
     private Path damagedLog() throws IOException {
-        Journal.check(data, "a", false);
+        Journal.check(library(), data, "a", false);
         write(200);
         Path log = newest(".log");
         flip(log, Files.size(log) / 2);
@@ -139,7 +141,7 @@ class JournalTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aTornLastRecordLosesNoEarlierEvent(boolean zeros) throws IOException {
-        Journal.check(data, "a", false);
+        Journal.check(library(), data, "a", false);
         write(EVENTS);
         Path log = newest(".log");
         byte[] whole = Files.readAllBytes(log);
@@ -149,7 +151,7 @@ class JournalTest {
         for (int at = begin; at <= end; at++) {
             restore(before);
             Files.write(log, Arrays.copyOf(Arrays.copyOf(whole, at), zeros ? whole.length : at));
-            Optional<JournalRepair> repaired = Journal.check(data, "a", false);
+            Optional<JournalRepair> repaired = Journal.check(library(), data, "a", false);
             List<String> events = readAll();
             assertThat(events)
                     .as("torn at byte %d of %d", at - begin, end - begin)
@@ -168,7 +170,7 @@ class JournalTest {
 
     @Test
     void aFlippedBitIsAlwaysReportedAndNeverReplayed() throws IOException {
-        Journal.check(data, "a", false);
+        Journal.check(library(), data, "a", false);
         write(EVENTS);
         Path log = newest(".log");
         byte[] whole = Files.readAllBytes(log);
@@ -182,7 +184,7 @@ class JournalTest {
             // length as an incomplete write.
             boolean last = at >= end - recordBytes(EVENTS - 1);
             Files.write(log, last ? Arrays.copyOf(flipped, flipped.length + 4096) : flipped);
-            Optional<JournalRepair> repaired = Journal.check(data, "a", false);
+            Optional<JournalRepair> repaired = Journal.check(library(), data, "a", false);
             Set<String> events = Set.copyOf(readAll());
             assertThat(repaired).as("byte %d of %d", at, end).isPresent();
             assertThat(all(EVENTS)).as("byte %d of %d", at, end).containsAll(events);
@@ -192,8 +194,8 @@ class JournalTest {
     /** The records are larger than a log block, so they are split into fragments. */
     @Test
     void dropsATornMultiBlockRecordWithoutReportingDamage() throws IOException {
-        Journal.check(data, "a", false);
-        try (DB db = JniDBFactory.factory.open(journal.toFile(), new Options())) {
+        Journal.check(library(), data, "a", false);
+        try (DB db = library().open(journal.toFile(), new Options())) {
             for (int i = 0; i < 3; i++) {
                 db.put(key(i), ("event " + i + "x".repeat(100_000)).getBytes(StandardCharsets.UTF_8));
             }
@@ -206,7 +208,9 @@ class JournalTest {
         for (int at : new int[] {7 << 15, (7 << 15) + 3, 230_000, 8 << 15, 270_000, 9 << 15, end - 1}) {
             restore(before);
             Files.write(log, Arrays.copyOf(Arrays.copyOf(whole, at), whole.length + 4096));
-            assertThat(Journal.check(data, "a", false)).as("torn at %d", at).isEmpty();
+            assertThat(Journal.check(library(), data, "a", false))
+                    .as("torn at %d", at)
+                    .isEmpty();
             assertThat(readAll()).as("torn at %d", at).hasSize(2);
         }
     }
@@ -214,7 +218,7 @@ class JournalTest {
     /** A corrupt length that reaches past the end of the log must not be mistaken for an incomplete write. */
     @Test
     void garbageInTheMiddleOfTheLogIsDamage() throws IOException {
-        Journal.check(data, "a", false);
+        Journal.check(library(), data, "a", false);
         write(EVENTS);
         Path log = newest(".log");
         byte[] whole = Files.readAllBytes(log);
@@ -225,7 +229,7 @@ class JournalTest {
             byte[] altered = Arrays.copyOf(whole, whole.length + (1 << 15));
             Arrays.fill(altered, at + length, at + length + 7, (byte) 0x11);
             Files.write(log, altered);
-            assertThat(Journal.check(data, "a", false))
+            assertThat(Journal.check(library(), data, "a", false))
                     .as("from byte %d of a header on", length)
                     .isPresent();
             assertThat(readAll()).startsWith(all(EVENTS - 3));
@@ -234,10 +238,10 @@ class JournalTest {
 
     @Test
     void aRepairKeepsIntactMultiBlockRecords() throws IOException {
-        Journal.check(data, "a", false);
+        Journal.check(library(), data, "a", false);
         byte[] large = new byte[100_000];
         new Random(7).nextBytes(large);
-        try (DB db = JniDBFactory.factory.open(journal.toFile(), new Options())) {
+        try (DB db = library().open(journal.toFile(), new Options())) {
             for (int i = 0; i < 9; i++) {
                 db.put(key(i), large, new WriteOptions().sync(true));
             }
@@ -246,8 +250,8 @@ class JournalTest {
         for (int i : List.of(2, 5)) {
             flip(log, i * 100_000L + 50_000);
         }
-        assertThat(Journal.check(data, "a", false)).isPresent();
-        try (DB db = JniDBFactory.factory.open(journal.toFile(), new Options())) {
+        assertThat(Journal.check(library(), data, "a", false)).isPresent();
+        try (DB db = library().open(journal.toFile(), new Options())) {
             for (int i = 0; i < 9; i++) {
                 if (i == 2 || i == 5) {
                     assertThat(db.get(key(i))).as("%d", i).isNull();
@@ -264,7 +268,7 @@ class JournalTest {
 
     private List<String> readAll() throws IOException {
         List<String> events = new ArrayList<>();
-        try (DB db = JniDBFactory.factory.open(journal.toFile(), new Options());
+        try (DB db = library().open(journal.toFile(), new Options());
                 DBIterator all = db.iterator()) {
             for (all.seekToFirst(); all.hasNext(); ) {
                 events.add(new String(all.next().getValue(), StandardCharsets.UTF_8));
@@ -321,7 +325,7 @@ class JournalTest {
         // Makes the copy fail, as a full disk would.
         Files.createSymbolicLink(journal.resolve("nowhere"), data.resolve("is nothing"));
 
-        assertThatThrownBy(() -> Journal.check(data, "a", false))
+        assertThatThrownBy(() -> Journal.check(library(), data, "a", false))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("was not repaired, because creating a safety copy failed")
                 .hasMessageContaining("Free space on the disk of " + data);
@@ -330,78 +334,46 @@ class JournalTest {
             assertThat(all.map(f -> f.getFileName().toString())).noneMatch(name -> name.contains("damaged"));
         }
         Files.delete(journal.resolve("nowhere"));
-        assertThat(Journal.check(data, "a", false)).isPresent();
-    }
-
-    @Test
-    void aFlippedBitInATableRefusesTheStartWithARemedy() throws IOException {
-        Journal.check(data, "a", false);
-        write(200);
-        // Reopening converts the log to a table.
-        Journal.check(data, "a", false);
-        Path table = newest(".sst");
-        flip(table, 500);
-        byte[] damaged = Files.readAllBytes(table);
-
-        assertThatThrownBy(() -> Journal.check(data, "a", false))
-                .isInstanceOf(StartRefused.class)
-                .hasMessageContaining("could not be repaired: Corruption")
-                .hasMessageContaining("move " + journal + " away");
-        try (Stream<Path> kept = Files.list(data)) {
-            Path copy = kept.filter(f -> f.getFileName().toString().startsWith("journal.damaged-"))
-                    .findFirst()
-                    .orElseThrow();
-            assertThat(copy.resolve(table.getFileName())).hasBinaryContent(damaged);
-        }
-    }
-
-    @Test
-    void repairsAMissingManifest() throws IOException {
-        Journal.check(data, "a", false);
-        write(10);
-        Files.delete(newest("MANIFEST-"));
-
-        assertThat(Journal.check(data, "a", false)).isPresent();
-        assertThat(read(9)).contains("event 9");
+        assertThat(Journal.check(library(), data, "a", false)).isPresent();
     }
 
     @Test
     void aWitnessCanBecomeAMemberButNotTheReverse() {
-        Journal.check(data, "w", true);
-        assertThat(Journal.check(data, "w", true)).isEmpty();
-        assertThat(Journal.check(data, "w", false)).isEmpty();
-        assertThatThrownBy(() -> Journal.check(data, "w", true))
+        Journal.check(library(), data, "w", true);
+        assertThat(Journal.check(library(), data, "w", true)).isEmpty();
+        assertThat(Journal.check(library(), data, "w", false)).isEmpty();
+        assertThatThrownBy(() -> Journal.check(library(), data, "w", true))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContainingAll("may serve groups", "witness = true", "sfo.data");
-        assertThatThrownBy(() -> Journal.check(data, "a", true)).hasMessageContaining("appliance \"w\"");
+        assertThatThrownBy(() -> Journal.check(library(), data, "a", true)).hasMessageContaining("appliance \"w\"");
     }
 
     @Test
     void refusesAnotherAppliancesJournal() throws IOException {
-        Journal.check(data, "b", false);
+        Journal.check(library(), data, "b", false);
         write(1);
-        assertThatThrownBy(() -> Journal.check(data, "a", false))
+        assertThatThrownBy(() -> Journal.check(library(), data, "a", false))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("is the journal of the appliance \"b\", but this appliance is \"a\"");
-        assertThat(Journal.check(data, "b", false)).isEmpty();
+        assertThat(Journal.check(library(), data, "b", false)).isEmpty();
         assertThat(read(0)).contains("event 0");
     }
 
     @Test
     void refusesAJournalWithoutAnOwner() throws IOException {
-        Journal.check(data, "a", false);
+        Journal.check(library(), data, "a", false);
         Files.delete(journal.resolve("OWNER"));
-        assertThatThrownBy(() -> Journal.check(data, "a", false))
+        assertThatThrownBy(() -> Journal.check(library(), data, "a", false))
                 .isInstanceOf(StartRefused.class)
                 .hasMessageContaining("echo a > " + journal.resolve("OWNER"));
     }
 
     @Test
     void refusesAJournalThatIsInUse() throws IOException {
-        Journal.check(data, "a", false);
-        try (DB used = JniDBFactory.factory.open(journal.toFile(), new Options())) {
+        Journal.check(library(), data, "a", false);
+        try (DB used = library().open(journal.toFile(), new Options())) {
             assertThat(used).isNotNull();
-            assertThatThrownBy(() -> Journal.check(data, "a", false))
+            assertThatThrownBy(() -> Journal.check(library(), data, "a", false))
                     .isInstanceOf(StartRefused.class)
                     .hasMessageContaining("in use by another process")
                     .hasMessageContaining("fuser");
@@ -411,25 +383,25 @@ class JournalTest {
         }
     }
 
-    private void write(int events) throws IOException {
-        try (DB db = JniDBFactory.factory.open(journal.toFile(), new Options())) {
+    void write(int events) throws IOException {
+        try (DB db = library().open(journal.toFile(), new Options())) {
             for (int i = 0; i < events; i++) {
                 db.put(key(i), ("event " + i).getBytes(StandardCharsets.UTF_8), new WriteOptions().sync(true));
             }
         }
     }
 
-    private Optional<String> read(int event) throws IOException {
-        try (DB db = JniDBFactory.factory.open(journal.toFile(), new Options())) {
+    Optional<String> read(int event) throws IOException {
+        try (DB db = library().open(journal.toFile(), new Options())) {
             return Optional.ofNullable(db.get(key(event))).map(v -> new String(v, StandardCharsets.UTF_8));
         }
     }
 
-    private static byte[] key(int i) {
+    static byte[] key(int i) {
         return String.format("%06d", i).getBytes(StandardCharsets.UTF_8);
     }
 
-    private Path newest(String part) throws IOException {
+    Path newest(String part) throws IOException {
         try (Stream<Path> files = Files.list(journal)) {
             List<Path> found = files.filter(f -> f.getFileName().toString().contains(part))
                     .sorted()
@@ -438,7 +410,7 @@ class JournalTest {
         }
     }
 
-    private static void flip(Path file, long at) throws IOException {
+    static void flip(Path file, long at) throws IOException {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             bytes.seek(at);
             int value = bytes.read();
