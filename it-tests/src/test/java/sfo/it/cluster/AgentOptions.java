@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.agent.lab.AgentFiles;
 import sfo.agent.lab.Programs;
@@ -18,6 +19,7 @@ public final class AgentOptions {
     public final Map<String, String> environment = new HashMap<>();
 
     private String main;
+    private Optional<Path> java = Optional.empty();
     private String classPath = Programs.classPath();
 
     AgentOptions(String main) {
@@ -28,7 +30,14 @@ public final class AgentOptions {
         classPath = checkout.resolve("agent/target/*") + File.pathSeparator + checkout.resolve("agent/target/lib/*");
     }
 
+    /** Uses another JVM, with the jars in a directory. */
+    public void useInstallation(Path javaHome, Path libraries) {
+        java = Optional.of(javaHome.resolve("bin/java"));
+        classPath = libraries + "/*";
+    }
+
     public void useCurrentBuild() {
+        java = Optional.empty();
         classPath = Programs.classPath();
     }
 
@@ -48,6 +57,10 @@ public final class AgentOptions {
         if (!classPath.equals(Programs.classPath())) {
             argv.addAll(argv.indexOf(main), List.of("-cp", classPath));
         }
+        java.ifPresent(other -> {
+            argv.set(0, other.toString());
+            argv.removeIf(option -> option.startsWith("-XX:SharedArchiveFile="));
+        });
         return argv;
     }
 }

@@ -19,6 +19,7 @@ public final class Distribution {
             .strip();
 
     public static final Path PACKAGE = CHECKOUT.resolve("agent/target/simple-failover_" + VERSION + "_amd64.deb");
+    public static final Path ARM64_PACKAGE = CHECKOUT.resolve("agent/target/simple-failover_" + VERSION + "_arm64.deb");
     public static final Path TARBALL =
             CHECKOUT.resolve("agent/target/simple-failover-" + VERSION + "-linux-amd64.tar.gz");
 
@@ -37,6 +38,13 @@ public final class Distribution {
         Exec.Output built = Shell.LOCAL.exec(IMAGE_LIMIT, argv, "");
         assertThat(built.ok()).as("%s: %s", script, built).isTrue();
         return built.out().lines().toList();
+    }
+
+    /** A directory with Debian's arm64 Java and basic tools. */
+    public static Path arm64Root() {
+        Exec.Output built = Shell.LOCAL.exec(IMAGE_LIMIT, List.of(CHECKOUT + "/it-tests/bin/arm64-root"), "");
+        assertThat(built.ok()).as("arm64-root: %s", built).isTrue();
+        return Path.of(built.out().strip());
     }
 
     /** What apt would download with the package. The machines reach no mirror, so their image has it already. */
