@@ -81,6 +81,15 @@ class StartIT extends Scenario {
     }
 
     @Test
+    void onlyAnEmbeddedAgentStartsOnAnotherProcessor() {
+        a.agent.properties.add("os.arch=riscv64");
+        startAlone();
+        a.killAgent();
+        a.editSettings(text -> text.replaceAll("adapters .*", ""));
+        assertStartRefused(a, "amd64 or arm64");
+    }
+
+    @Test
     void refusesAPortThatIsInUse() throws IOException {
         try (ServerSocket taken = new ServerSocket()) {
             taken.bind(new InetSocketAddress(a.address(), 7800));

@@ -122,8 +122,7 @@ class TiersTest {
         return new Exec()
                 .run(
                         Call.within(Duration.ofMinutes(1)),
-                        "env",
-                        "-C",
+                        "sh", "-c", "cd \"$0\" && exec env \"$@\"",
                         root.toString(),
                         "CI=" + ci,
                         Path.of("bin/test-summary").toAbsolutePath().toString(),

@@ -51,6 +51,11 @@ final class Leftovers {
     }
 
     static void remove(Path directory) throws Exception {
+        if (!Files.exists(Path.of("/proc/self"))) {
+            // Only the quick tier runs outside Linux, and it leaves only files.
+            run("rm", "-rf", directory);
+            return;
+        }
         detachLoopDevices(directory);
         until("the processes of " + directory + " have ended", () -> !killUsers(directory));
         for (String namespace : names(NAMESPACES)) {

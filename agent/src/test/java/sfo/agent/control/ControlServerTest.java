@@ -30,6 +30,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.Client;
 import sfo.protocol.control.Frame;
 import sfo.protocol.control.Requests;
+import sfo.testing.HostTest;
 
 /** Tests the server over real sockets, with the real client process and with misbehaving clients. */
 @Timeout(60)
@@ -330,11 +331,8 @@ class ControlServerTest {
     }
 
     /** Starts the real client in a JVM that has only the protocol module. */
-    private Process client(String... words) throws IOException {
+    private Process client(List<String> prefix, String... words) throws IOException {
         List<String> argv = new ArrayList<>(List.of(
-                // A test run in the background ignores SIGINT, and the client would inherit that.
-                "env",
-                "--default-signal=INT",
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
@@ -346,6 +344,7 @@ class ControlServerTest {
                                 .getPath())
                         .toString(),
                 Client.class.getName()));
+        argv.addAll(0, prefix);
         argv.addAll(List.of(words));
         ProcessBuilder builder = new ProcessBuilder(argv);
         builder.environment().put("SFO_SOCKET", socket.toString());
@@ -354,7 +353,7 @@ class ControlServerTest {
 
     @Test
     void clientPrintsOutputAndReturnsTheExitCode() throws Exception {
-        Process status = client("status");
+        Process status = client(List.of(), "status");
         String out = new String(status.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(status.waitFor(20, TimeUnit.SECONDS)).isTrue();
         assertThat(out).contains("Group g1: DEGRADED");
@@ -362,9 +361,11 @@ class ControlServerTest {
     }
 
     @Test
+    @HostTest
     void ctrlCDetachesAndTheOperationGoesOn() throws Exception {
         CompletableFuture<Answer> open = agent.pending();
-        Process failover = client("failover", "g1");
+        // A test run in the background ignores SIGINT, and the client would inherit that.
+        Process failover = client(List.of("env", "--default-signal=INT"), "failover", "g1");
         try {
             await().atMost(20, TimeUnit.SECONDS).until(() -> agent.asked.size() == 1);
             assertThat(new ProcessBuilder("sh", "-c", "kill -INT " + failover.pid())

@@ -19,6 +19,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
+import sfo.testing.HostTest;
 
 class StepRunnerTest {
     @Test
@@ -44,6 +45,7 @@ class StepRunnerTest {
     /** A killed agent can leave a hung command behind, which would change the host later. */
     @ParameterizedTest
     @ValueSource(strings = {"settle", "revert"})
+    @HostTest
     void endsLeftoverProcessesBeforeInspectingOrReverting(String act, @TempDir Path folder) throws Exception {
         Path acted = folder.resolve("acted");
         ProcessBuilder command = new ProcessBuilder(

@@ -23,8 +23,10 @@ import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AutoServices;
+import sfo.testing.HostTest;
 
 /** Enabled services can run, and none keeps running after the group is released. */
+@HostTest
 class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     private static final AutoService SCRUB = Services.of(Kind.SCRUB);
     private static final AutoService SNAP = Services.of(Kind.SNAP);

@@ -20,10 +20,12 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.testing.HostTest;
 
 /** Misbehaving commands leave no process behind and do not block the agent. */
 @Timeout(60)
 @Execution(ExecutionMode.CONCURRENT)
+@HostTest
 class ExecTest {
     /** Starts a hanging child in a new session, and writes its process ID to the file named by $0. */
     private static final String FORKS =

@@ -8,7 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import sfo.testing.HostTest;
 
+@HostTest
 class PidFileTest {
     private final long self = ProcessHandle.current().pid();
 

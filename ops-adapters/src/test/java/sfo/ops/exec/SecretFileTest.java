@@ -13,11 +13,11 @@ import sfo.ops.api.HostException;
 
 class SecretFileTest {
     @ParameterizedTest
-    @ValueSource(strings = {"mkfifo", "truncate -s 4G"})
+    @ValueSource(strings = {"mkfifo ", "dd if=/dev/null bs=1024k seek=4096 of="})
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void refusesAFifoAndAHugeFile(String making, @TempDir Path folder) throws Exception {
         Path file = folder.resolve("secret");
-        new Exec().need(call(), "sh", "-c", "umask 077; " + making + " " + file);
+        new Exec().need(call(), "sh", "-c", "umask 077; " + making + file);
         assertThatThrownBy(() -> SecretFile.lines(file))
                 .hasMessage(file + ": expected a regular file of at most 64 KiB");
     }

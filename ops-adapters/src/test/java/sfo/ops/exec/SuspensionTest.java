@@ -15,9 +15,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.testing.HostTest;
 
 /** Nothing stays suspended, whichever process dies. The directory "suspended" stands for the kernel's state. */
 @Timeout(60)
+@HostTest
 class SuspensionTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Duration NEVER = Duration.ofHours(1);

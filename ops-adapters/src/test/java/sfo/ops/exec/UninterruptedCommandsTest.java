@@ -16,9 +16,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.testing.HostTest;
 
 /** No limit interrupts a repair or a resize. Scripts stand in for the tools. */
 @Timeout(60)
+@HostTest
 class UninterruptedCommandsTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final String WORKS_UNTIL_TOLD =

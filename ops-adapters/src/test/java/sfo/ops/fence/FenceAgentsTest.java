@@ -132,6 +132,7 @@ class FenceAgentsTest {
     }
 
     @Test
+    @HostTest
     void passesOptionsOnStandardInputAndMasksSecrets() throws Exception {
         FenceAgents agents = script(
                 LONG,
@@ -192,6 +193,7 @@ class FenceAgentsTest {
     }
 
     @Test
+    @HostTest
     void killsAHungAgentAndStillChecksTheStatus() throws Exception {
         FenceAgents agents = script(
                 Duration.ofSeconds(3),

@@ -19,10 +19,12 @@ import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.control.Views.FoundView;
 import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.model.Volume;
+import sfo.testing.HostTest;
 import sfo.testing.Scripts;
 
 /** Uses the output of the DRBD 9.22 utilities and of zfs-fuse. */
 @Timeout(180)
+@HostTest
 class StorageScannerTest {
     private static final String RESOURCES = """
             'drbdadm sh-resources') printf 'web-1\\nweb-2\\nweb-3\\nweb-4\\nweb-5\\n' ;;

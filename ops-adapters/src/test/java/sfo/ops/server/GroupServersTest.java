@@ -25,6 +25,7 @@ import sfo.ops.server.GroupServers.Server;
 import sfo.ops.share.ServerHost;
 import sfo.testing.HostTest;
 
+@HostTest
 class GroupServersTest extends Sandbox {
     private final GroupServers servers = new GroupServers(EXEC, dir);
 
@@ -71,7 +72,6 @@ class GroupServersTest extends Sandbox {
     }
 
     @Nested
-    @HostTest
     class InANamespace {
         private final ServerHost host = new ServerHost(GroupServersTest.this);
         private final Server server = servers.server(host.group, "smb");

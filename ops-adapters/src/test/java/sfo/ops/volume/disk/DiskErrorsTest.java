@@ -11,7 +11,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.disk.DiskErrors.Failure;
+import sfo.testing.HostTest;
 
+@HostTest
 class DiskErrorsTest {
     private static final Path DISK = Path.of("/dev/sdb");
 

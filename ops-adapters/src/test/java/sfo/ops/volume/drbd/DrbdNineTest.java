@@ -19,11 +19,13 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.testing.HostTest;
 
 /**
  * The commands sent to DRBD 9 on appliance a, with replica b and tiebreaker c. The dry run is the output of drbdadm 9.22.
  * The kernel's answers are scripted, because the test machines have DRBD 8.4 only.
  */
+@HostTest
 class DrbdNineTest {
     private static final Volume VOLUME = DrbdStatesTest.VOLUME;
     private static final Claim CLAIM = new Claim(2, "a", "0123");

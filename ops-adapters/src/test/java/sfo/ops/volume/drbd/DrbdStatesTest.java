@@ -18,8 +18,10 @@ import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Volume;
+import sfo.testing.HostTest;
 
 /** Uses output recorded from DRBD 8.4.11 with utilities 9.22 on two machines. */
+@HostTest
 class DrbdStatesTest {
     private static final Instant SINCE = Instant.parse("2026-12-18T03:00:00Z");
     static final Volume VOLUME =

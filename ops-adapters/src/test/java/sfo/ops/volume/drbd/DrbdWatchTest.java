@@ -19,9 +19,11 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
+import sfo.testing.HostTest;
 import sfo.testing.Invariants;
 
 /** The agent reads a mirror's state only when it is notified. The kernel's answers are scripted. */
+@HostTest
 class DrbdWatchTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Volume VOLUME = DrbdStatesTest.VOLUME;

@@ -100,6 +100,7 @@ class NbdDevicesTest {
     }
 
     @Test
+    @HostTest
     void resolvesOnlyExistingNetlinkFamilies() throws Exception {
         assertThat(GenericNetlink.family("nlctrl")).hasValue(16);
         assertThat(GenericNetlink.family("no-such")).isEmpty();

@@ -18,6 +18,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Volume;
+import sfo.testing.HostTest;
 import sfo.testing.Scripts;
 
 /** Simulates the exit codes of open-iscsi 2.1.8. {@code SharedLunIT} uses a real target. */
@@ -87,6 +88,7 @@ class IscsiSessionsTest {
     }
 
     @Test
+    @HostTest
     void aTargetThatRefusesThisHostIsNoDiskToFailOverTo() throws Exception {
         String refusing =
                 "case \"$*\" in *--login) echo 'authorization failure' >&2; exit 24 ;; *--logout) exit 21 ;; esac";

@@ -32,6 +32,7 @@ import sfo.testing.Scripts;
 
 /** Simulates {@code sg_persist} 1.46 on two hosts that share a disk. {@code SharedLunIT} checks that a real disk refuses writes. */
 @Timeout(60)
+@HostTest
 class ReservationsTest {
     /** Simulates sg_persist for one host. The working directory holds the disk's state: each host's key and the reservation. */
     private static final String DISK = """
@@ -360,7 +361,6 @@ class ReservationsTest {
     }
 
     @Test
-    @HostTest
     void aPlainFileCannotFence() throws Exception {
         assumeTrue(Reservations.lacks().isEmpty(), "skipped: no sg_persist");
         assertThat(new Reservations(new Exec()).lacking(device, call()))

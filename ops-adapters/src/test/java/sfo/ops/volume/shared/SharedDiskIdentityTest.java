@@ -22,8 +22,10 @@ import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.testing.HostTest;
 
 /** Each disk is a text file with what blkid prints for it. SharedDiskTest uses the real tools. */
+@HostTest
 class SharedDiskIdentityTest {
     private static final String OURS = "TYPE=ext4\nUUID=1111\n";
     private static final String OTHER = "TYPE=ext4\nUUID=2222\n";

@@ -9,7 +9,9 @@ import org.junit.jupiter.api.Test;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
+import sfo.testing.HostTest;
 
+@HostTest
 class MirrorRecordTest {
     private final MirrorRecord blank = MirrorRecord.fresh("g1", on("/dev/new", "/dev/peer"));
 

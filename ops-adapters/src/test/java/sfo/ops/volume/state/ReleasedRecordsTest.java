@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import sfo.ops.volume.fs.ClaimFile;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.MirrorState;
+import sfo.testing.HostTest;
 import sfo.testing.Released;
 
 /** Mirror records and claim files written by a release are read without losing a field. */
@@ -32,6 +33,7 @@ class ReleasedRecordsTest {
 
     @ParameterizedTest
     @EnumSource
+    @HostTest
     void readsAClaimFile(Released release, @TempDir Path volume) throws Exception {
         Files.copy(
                 release.fixture("claim"),
