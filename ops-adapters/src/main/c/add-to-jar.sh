@@ -4,6 +4,7 @@
 # everything again and leave files that the checkout's owner cannot replace.
 set -eu
 jdk=$1 jar=$2
+[ -x "$jdk/bin/jar" ] || { echo "$jdk has no bin/jar; set JAVA_HOME to a JDK" >&2 && exit 1; }
 work=$(mktemp -d "$jar.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 "${0%/*}/build.sh" "$work/sfo/ops/server" "$3"

@@ -54,4 +54,4 @@ fi
 rm -rf "$directory/amd64" "$directory/arm64"
 [ -z "$own" ] || build gcc "$own"
 [ -z "$cross" ] || build "$cross-gcc" "$required"
-[ -n "$own$cross" ] || echo "No C compiler for Linux on amd64 or arm64: this build cannot run real servers."
+[ -n "$own$cross" ] || echo "This build cannot run real servers. They need Linux on amd64 or arm64, gcc and libc6-dev."

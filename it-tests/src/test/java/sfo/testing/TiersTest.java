@@ -122,7 +122,9 @@ class TiersTest {
         return new Exec()
                 .run(
                         Call.within(Duration.ofMinutes(1)),
-                        "sh", "-c", "cd \"$0\" && exec env \"$@\"",
+                        "sh",
+                        "-c",
+                        "cd \"$0\" && exec env \"$@\"",
                         root.toString(),
                         "CI=" + ci,
                         Path.of("bin/test-summary").toAbsolutePath().toString(),

@@ -36,7 +36,7 @@ public final class NativeLibraries {
         });
         if (!settings.witness() && !Bundled.isBuilt()) {
             throw new StartRefused("this build has no C libraries for this processor, and a member needs them;"
-                    + " install gcc and libc6-dev, then run in the checkout: ./mvnw -DskipTests package");
+                    + " install the package for this architecture or, in a checkout with gcc and libc6-dev, run: ./mvnw -DskipTests package");
         }
     }
 

@@ -67,8 +67,8 @@ class Arm64IT extends Scenario {
         serve(simulatedHosts());
         embedded().write("before");
         a.sfo.whenReady("move demo --to b");
+        cluster.awaitReady(b);
         // Without its peer, b has only its journal.
-        b.sfo.awaitState("MOVED");
         a.stopAgent();
         // A restart converts the log to a compressed table.
         restartOn("X86-64");
@@ -118,7 +118,8 @@ class Arm64IT extends Scenario {
                         directory + "/new")
                 .err();
         assertThat(systemCalls).containsSubsequence("mkdirat(", "fsync(");
-        String replies = emulate("c" + directory + "/probe\0o" + directory + "/missing\0", C_CODE + "/volume-probe")
+        // A directory cannot be opened for writing.
+        String replies = emulate("c" + directory + "/probe\0o" + directory + "\0", C_CODE + "/volume-probe")
                 .out();
         assertThat(replies.lines().map(line -> line.charAt(0))).containsExactly('+', '-');
     }
