@@ -35,8 +35,9 @@ public final class NativeLibraries {
             throw new StartRefused(why);
         });
         if (!settings.witness() && !Bundled.isBuilt()) {
-            throw new StartRefused("this build has no C libraries for this processor, and a member needs them;"
-                    + " install the package for this architecture or, in a checkout with gcc and libc6-dev, run: ./mvnw -DskipTests package");
+            throw new StartRefused(
+                    "this build has no C libraries for this processor, and a member needs them;"
+                            + " install the package for this architecture or, in a checkout with gcc and libc6-dev, run: ./mvnw -DskipTests package");
         }
     }
 

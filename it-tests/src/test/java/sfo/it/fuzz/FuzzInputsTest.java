@@ -8,19 +8,26 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import sfo.testing.HostTest;
 
 /** Replays the fuzzer's seeds, which are valid, and the inputs with which it has found a fault. */
 @Timeout(60)
 class FuzzInputsTest {
 
-    static Set<String> targets() {
-        return Fuzz.TARGETS.keySet();
+    static Stream<String> targets() {
+        return Fuzz.TARGETS.keySet().stream().filter(target -> !target.equals("claim"));
+    }
+
+    /** Its reader consults the mount table of Linux. */
+    @Test
+    @HostTest
+    void claimFile() throws Exception {
+        seedsAreAcceptedAndOtherInputsEndInAResultOrARefusal("claim");
     }
 
     @ParameterizedTest

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Status;
 import sfo.it.cluster.Wait;
 import sfo.it.cluster.installed.Distribution;
 import sfo.ops.exec.Exec;
@@ -145,7 +146,7 @@ class Arm64IT extends Scenario {
     }
 
     private void restartOn(String machine) {
-        JsonNode claim = b.sfo.status().claim();
+        JsonNode claim = b.sfo.await("the group is known", Status::knowsGroup).claim();
         List<String> operations = b.sfo.history().findValuesAsText("started");
         b.killAgent();
         b.start();
