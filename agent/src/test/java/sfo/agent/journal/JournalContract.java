@@ -73,23 +73,6 @@ abstract class JournalContract {
         assertThat(Journal.check(library(), data, "a", false)).isEmpty();
     }
 
-    @Test
-    void repeatedFailuresToRepairKeepOnlyTheFirstCopy() throws IOException {
-        Path log = damagedLog();
-        byte[] damaged = Files.readAllBytes(log);
-        Path obstacle = Files.createDirectory(journal.resolve("-.log"));
-        for (int start = 0; start < 3; start++) {
-            assertThatThrownBy(() -> Journal.check(data, "a", false)).hasMessageContaining("could not be repaired");
-            Files.write(log, damaged); // The repair may have reached this file before the obstacle.
-        }
-        Files.delete(obstacle);
-        assertThat(Journal.check(data, "a", false)).isPresent();
-        assertThat(data.toFile().list())
-                .filteredOn(name -> name.startsWith("journal.damaged"))
-                .hasSize(1);
-        assertThat(journal.resolve("REPAIRING")).doesNotExist();
-    }
-
     /** Stores an event under Akka's key format: the entity's number, the sequence number and 0. */
     private void store(long number, String type) throws IOException {
         ByteBuffer key = ByteBuffer.allocate(20).putInt(11).putLong(number).putInt(0);
@@ -129,7 +112,7 @@ abstract class JournalContract {
         }
     }
 
-    private Path damagedLog() throws IOException {
+    Path damagedLog() throws IOException {
         Journal.check(library(), data, "a", false);
         write(200);
         Path log = newest(".log");

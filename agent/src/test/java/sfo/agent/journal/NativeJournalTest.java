@@ -59,6 +59,24 @@ class NativeJournalTest extends JournalContract {
         assertThat(read(9)).contains("event 9");
     }
 
+    @Test
+    void repeatedFailuresToRepairKeepOnlyTheFirstCopy() throws IOException {
+        Path log = damagedLog();
+        byte[] damaged = Files.readAllBytes(log);
+        Path obstacle = Files.createDirectory(journal.resolve("-.log"));
+        for (int start = 0; start < 3; start++) {
+            assertThatThrownBy(() -> Journal.check(library(), data, "a", false))
+                    .hasMessageContaining("could not be repaired");
+            Files.write(log, damaged); // The repair may have reached this file before the obstacle.
+        }
+        Files.delete(obstacle);
+        assertThat(Journal.check(library(), data, "a", false)).isPresent();
+        assertThat(data.toFile().list())
+                .filteredOn(name -> name.startsWith("journal.damaged"))
+                .hasSize(1);
+        assertThat(journal.resolve("REPAIRING")).doesNotExist();
+    }
+
     /** Each round leaves compressed tables, deletions and a log for the other library. */
     @Test
     void eachLibraryReadsWhatTheOtherWrote() throws IOException {

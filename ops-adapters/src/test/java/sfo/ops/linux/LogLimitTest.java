@@ -15,7 +15,9 @@ import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ServerLogs;
 import sfo.ops.volume.qemu.daemon.FailedRequests;
+import sfo.testing.HostTest;
 
+@HostTest
 class LogLimitTest {
     private static final int LIMIT = 1 << 20;
     private static final String FLOOD = "a line of the flood\n".repeat(100_000);
