@@ -349,7 +349,8 @@ public final class StepRunner implements AutoCloseable {
     /** The call for changing a resource. A step on a volume has time for as long as it makes progress. */
     private Call working(String saga, Step step) {
         Call call = call(saga, step);
-        return step.resource() instanceof Resource.OfVolume storage
+        // A mount watches its own device. The disk below may also be busy with a resync.
+        return step.resource() instanceof Resource.OfVolume storage && !(storage instanceof Resource.MountedVolume)
                 ? host.mirror().whileProgressing(step.resource().group(), storage.volume(), call)
                 : call;
     }

@@ -23,7 +23,6 @@ import sfo.ops.volume.Mirror;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
-import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
 
@@ -75,7 +74,7 @@ final class MirrorTasks {
                                         task.volume(),
                                         task.request().claim(),
                                         false,
-                                        mirror().whileProgressing(group, task.volume(), call())));
+                                        onReplica(group, task.volume())));
     }
 
     private void perform(String group, MirrorTask task) throws HostException {
@@ -96,7 +95,7 @@ final class MirrorTasks {
                             volume,
                             begin.request().claim(),
                             begin.request().target(),
-                            call());
+                            onReplica(group, volume));
         } else if (task instanceof MirrorTask.Confirm confirm) {
             mirror().targetSynced(group, volume, confirm.claim(), confirm.link(), call());
         } else if (task instanceof MirrorTask.Close close) {
@@ -207,7 +206,7 @@ final class MirrorTasks {
                                 request.volume(),
                                 request.first(),
                                 request.count(),
-                                Call.within(LIMIT.plus(Timings.SPIN_UP))))
+                                Call.within(PeerSums.LIMIT)))
                 .whenComplete((found, e) -> around.peers()
                         .tell(
                                 request.from(),
@@ -245,6 +244,10 @@ final class MirrorTasks {
 
     private Mirror mirror() {
         return around.host().mirror();
+    }
+
+    private Call onReplica(String group, Volume volume) {
+        return ReplicaRequests.call(mirror(), group, volume);
     }
 
     private static Call call() {

@@ -9,12 +9,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
 /** Requests {@link Mirror#sums} from another appliance. */
 @FunctionalInterface
 interface PeerSums {
-    Duration LIMIT = Duration.ofSeconds(30);
+    Duration LIMIT = Timings.SPIN_UP.plusSeconds(30);
     int TRIES = 3;
 
     /** Sends the request. The stage may never complete. */

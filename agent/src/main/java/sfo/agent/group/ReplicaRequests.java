@@ -19,7 +19,7 @@ public final class ReplicaRequests {
 
     private ReplicaRequests() {}
 
-    /** The call for {@link #carryOut}. */
+    /** The call for work on a replica's backing. */
     public static Call call(Mirror mirror, String group, Volume volume) {
         return mirror.whileProgressing(group, volume, Call.within(LIMIT));
     }

@@ -80,8 +80,8 @@ public final class FileSystemGrowth {
             case EXT4 -> exec.need(resizing, "resize2fs", source);
             case XFS -> exec.need(resizing, "xfs_growfs", "-d", point.toString());
             case BTRFS ->
-                exec.need(call, "btrfs", "filesystem", "resize", deviceId(point, call) + ":max", point.toString());
-            case ZFS -> new Zfs(exec, List.of()).expand(source, disk, volume.bytes(), call);
+                exec.need(resizing, "btrfs", "filesystem", "resize", deviceId(point, call) + ":max", point.toString());
+            case ZFS -> new Zfs(exec, List.of()).expand(source, disk, volume.bytes(), resizing);
         }
         exec.need(call, "sync", "--file-system", point.toString());
     }
