@@ -77,8 +77,12 @@ final class HostLink {
         return "sfo%c-%08x".formatted(slot.charAt(slot.length() - 1), sum.getValue());
     }
 
+    static boolean isName(String device) {
+        return NAME.matcher(device).matches();
+    }
+
     static boolean is(Ip.Link link) {
-        return link.isSubinterface() && NAME.matcher(link.name()).matches();
+        return link.isSubinterface() && isName(link.name());
     }
 
     /** Creates or repairs the link to an open interface. Changes nothing that is already correct. */

@@ -66,8 +66,7 @@ record NicFindings(Ip ip, Namespace host, SecondMac secondMac, Needs needs, Grou
                 Optional.of(ReasonCode.MAC_FILTERED.blocks(
                         "the switch port of " + subject + " drops a second MAC address, which " + slot.slot()
                                 + " needs",
-                        "if the port lists its addresses, add the test address " + SecondMac.testAddress(link)
-                                + " or use the NIC option no-mac-test; otherwise "
+                        "if the port lists its addresses, use the NIC option no-mac-test; otherwise "
                                 + secondMac.advice(group.name(), slot.slot(), appliance, nic)));
             case UNKNOWN ->
                 carried.isEmpty() && secondMac.last(link.name()) != SecondMac.Result.PASSES

@@ -1,14 +1,18 @@
 package sfo.ops.network;
 
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.network.packet.Addresses;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.Mac;
@@ -17,9 +21,9 @@ import sfo.protocol.model.Nic;
 /**
  * Tests whether a NIC's switch port passes a second MAC address in both directions.
  *
- * <p>A standby must not use the failover MAC, because the switch would send it the clients' traffic. Each NIC has one
- * fixed test address instead, so port security counts at most one more. The probes claim no IP address of any host, and
- * the test creates no device.
+ * <p>A standby must not use the failover MAC, because the switch would send it the clients' traffic. A physical NIC has
+ * one fixed test address instead, so port security counts at most one more. The probes claim no IP address of any host,
+ * and the test creates no device.
  */
 final class SecondMac {
     private static final Inquiry.Rhythm RHYTHM = new Inquiry.Rhythm(List.of(0, 50, 150, 300, 500), 700);
@@ -121,8 +125,24 @@ final class SecondMac {
         }
     }
 
+    /**
+     * A switch that has stopped learning still delivers to an address from an earlier test. A virtual NIC therefore varies
+     * the last two octets: its switch drops frames, but does not disable the port.
+     */
     static Mac testAddress(Ip.Link nic) {
-        return Addresses.localMac("test " + nic.mac());
+        Mac fixed = Addresses.localMac("test " + nic.mac());
+        return isVirtual(nic)
+                ? new Mac(fixed.value().substring(0, 12)
+                        + Addresses.localMac(UUID.randomUUID().toString())
+                                .value()
+                                .substring(12))
+                : fixed;
+    }
+
+    private static boolean isVirtual(Ip.Link nic) {
+        Path driver = ProcFs.target(Path.of("/sys/class/net", nic.name(), "device/driver"));
+        return nic.kind().equals("veth")
+                || Stream.of("virtio_net", "vmxnet3", "hv_netvsc").anyMatch(driver::endsWith);
     }
 
     /** What to do about a port that drops a second MAC address. */

@@ -143,7 +143,9 @@ final class SwitchPorts {
         for (JsonNode neighbour : ip.ask(host, List.of("neigh show"), call).get(0)) {
             InetAddress address =
                     Cidr.literal("neighbour", neighbour.path("dst").asText());
+            // A group that is served here answers without passing the switch.
             if (neighbour.hasNonNull("lladdr")
+                    && !HostLink.isName(neighbour.path("dev").asText())
                     && found.size() < MOST_NEIGHBOURS
                     && slot.addresses().stream().anyMatch(own -> Addresses.contains(own, address))) {
                 found.add(address);

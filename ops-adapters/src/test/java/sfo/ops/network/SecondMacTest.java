@@ -42,7 +42,7 @@ class SecondMacTest extends Sandbox {
         String before = lan.dump("a");
         TestNetwork.Capture capture = lan.capture("a", 0);
         assertThat(lan.testNics("a", usual())).isEmpty();
-        until(() -> !capture.framesFrom(testAddress()).isEmpty());
+        until(() -> run(in(lan.bridge), "bridge", "fdb").contains(testAddress()));
         assertThat(capture.framesFrom(MAC, V4, V6)).isEmpty();
         assertThat(run(in(lan.client), "ip", "-4", "neigh")).doesNotContain(testAddress());
         assertThat(lan.dump("a")).isEqualTo(before);
@@ -69,7 +69,8 @@ class SecondMacTest extends Sandbox {
         assertThat(lan.testNics("b", usual())).containsExactly("MAC-UNTESTED");
     }
 
+    /** The octets that all test addresses of the NIC share. */
     private String testAddress() throws HostException {
-        return SecondMac.testAddress(lan.linkOfA("eth0").orElseThrow()).value();
+        return SecondMac.testAddress(lan.linkOfA("eth0").orElseThrow()).value().substring(0, 12);
     }
 }

@@ -179,7 +179,9 @@ public final class TestNetwork {
                 "learning",
                 "off",
                 sent ? List.of("locked", "on") : List.of("flood", "off"));
-        ip(bridge, "link set dev " + port + " type bridge_slave fdb_flush");
+        if (sent) {
+            ip(bridge, "link set dev " + port + " type bridge_slave fdb_flush");
+        }
         Sandbox.run(in(bridge), "bridge", "fdb", "replace", own, "dev", port, "master", "static");
     }
 
