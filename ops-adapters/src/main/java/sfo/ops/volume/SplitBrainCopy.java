@@ -14,6 +14,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
@@ -29,6 +31,7 @@ import sfo.protocol.model.OtherCopies;
  * clones; otherwise a background thread makes a sparse copy while callers poll.
  */
 public final class SplitBrainCopy {
+    private static final Logger LOG = LoggerFactory.getLogger(SplitBrainCopy.class);
     private static final int PIECE = 4 << 20;
     /** The space to leave free, because the agent's journal may be on the same file system. */
     public static final long ROOM_LEFT = 128L << 20;
@@ -61,7 +64,9 @@ public final class SplitBrainCopy {
         SplitBrainCopy kept = new SplitBrainCopy(backing, folder, of);
         try {
             Files.createDirectories(folder);
-            if (!kept.cloned(exec, call)) {
+            if (Files.exists(kept.waiver())) {
+                LOG.warn("Saving no split-brain copy of {}, because {} exists", backing.path(), kept.waiver());
+            } else if (!kept.cloned(exec, call)) {
                 kept.needRoom(exec, call);
                 kept.thread.start();
             }
@@ -122,7 +127,7 @@ public final class SplitBrainCopy {
             throw new HostException(progress.get());
         } else if (!failure.isEmpty()) {
             throw new HostException("cannot save the split-brain copy of volume "
-                    + of.volume().name() + " to " + file + ": " + failure);
+                    + of.volume().name() + " to " + file + ": " + failure + howToWaive());
         }
     }
 
@@ -146,6 +151,16 @@ public final class SplitBrainCopy {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** A file by which the administrator gives up this one copy. A large disk cannot fit on the system disk. */
+    private Path waiver() {
+        return folder.resolve(of.volume().name() + ".discard-" + of.claim().tag());
+    }
+
+    private String howToWaive() {
+        return "; to lose these writes instead, or after copying " + backing.path() + " elsewhere, create the file "
+                + waiver() + " on that appliance";
     }
 
     private Path unfinished() {
@@ -178,7 +193,7 @@ public final class SplitBrainCopy {
             throw new HostException(
                     "cannot save the split-brain copy of volume " + of.volume().name() + " to " + file + ": "
                             + (free >> 20) + " MiB are free there, and " + ((needed + ROOM_LEFT) >> 20)
-                            + " MiB are needed; free up space in " + folder);
+                            + " MiB are needed; free up space in " + folder + howToWaive());
         }
     }
 

@@ -546,12 +546,31 @@ class MirrorLinkTest extends Sandbox {
         assertThat(pair.a.state(volume).detail()).doesNotContain("kept", "split-brain copy");
     }
 
-    @Test
-    void refusesAResyncWithoutRoomForTheSplitBrainCopy() throws Exception {
+    /** Returns the directory for the split-brain copy. */
+    private Path divergeWithoutRoom() throws Exception {
         volume = volume.withBytes(MirrorPair.LARGE).on(Map.of("a", loopDevice("platter", MirrorPair.LARGE)));
         Path images = Files.createDirectories(pair.image("a").getParent());
         run("mount", "-t", "tmpfs", "-o", "size=200m", "tmpfs", images);
         partWays();
+        return images;
+    }
+
+    @Test
+    void resyncsWithoutASplitBrainCopyOnceTheAdministratorGivesItUp() throws Exception {
+        Path images = divergeWithoutRoom();
+        Path waiver = images.resolve("v1.discard-" + FIRST.tag());
+        Files.createFile(images.resolve("v1.discard-" + SECOND.tag()));
+        assertThatThrownBy(() -> pair.begin(pair.b, pair.a, volume, SECOND)).hasMessageContaining(waiver.toString());
+
+        Files.createFile(waiver);
+        pair.mirror(pair.b, pair.a, volume, SECOND);
+        assertThat(pair.a.state(volume).sync()).isEqualTo(Sync.REPLICATING);
+        assertThat(images.resolve("v1.kept-" + FIRST.tag())).doesNotExist();
+    }
+
+    @Test
+    void refusesAResyncWithoutRoomForTheSplitBrainCopy() throws Exception {
+        Path images = divergeWithoutRoom();
 
         assertThatThrownBy(() -> pair.begin(pair.b, pair.a, volume, SECOND))
                 .hasMessageContaining("200 MiB are free there, and 448 MiB are needed");
