@@ -28,7 +28,12 @@ final class OldOperations {
         List<String> serving = new ArrayList<>();
         forEach(db, group, entry -> {
             if (entry.is(GroupEvent.OperationOpened.class)) {
-                opened.add(entry.read(GroupEvent.OperationOpened.class).saga());
+                GroupEvent.OperationOpened operation = entry.read(GroupEvent.OperationOpened.class);
+                if (operation.expires()) {
+                    opened.add(operation.saga());
+                } else {
+                    opened.clear();
+                }
             } else if (entry.is(GroupEvent.Serving.class)) {
                 serving.clear();
                 serving.add(entry.read(GroupEvent.Serving.class).saga());

@@ -138,23 +138,24 @@ class CompactionTest {
     }
 
     @Test
-    void sagasOutsideTheHistoryAreRemovedUnlessTheyServe() {
+    void oldSagasAreRemovedUnlessTheyServeOrAnEarlierReleaseStoredThem() {
         Journal.check(data, "a", false);
         List<SagaEvent> saga = List.of(new SagaEvent.Checkpointed(1, Map.of(), Sample.NOON));
-        IntStream.rangeClosed(1, 3).forEach(number -> store(STOCK, "saga-files-" + number, saga));
+        IntStream.rangeClosed(0, 3).forEach(number -> store(STOCK, "saga-files-" + number, saga));
         List<GroupEvent> events = new ArrayList<>(List.of(new GroupEvent.Serving(1, "files-1", "boot", Sample.NOON)));
-        for (int number = 1; number <= GroupState.HISTORY + 2; number++) {
+        for (int number = 0; number <= GroupState.HISTORY + 2; number++) {
             events.add(new GroupEvent.OperationOpened(
-                    events.size() + 1L, "files-" + number, Optional.empty(), Sample.NOON));
+                    events.size() + 1L, "files-" + number, Optional.empty(), Sample.NOON, number > 0));
             events.add(new GroupEvent.OperationEnded(events.size() + 1L, "files-" + number, "DONE", Sample.NOON));
         }
 
         assertThat(compacted(true, "group-files", events)).isEqualTo(events);
 
-        assertThat(groupState(events).history()).startsWith("files-3");
+        assertThat(groupState(events).history()).startsWith("files-0", "files-3");
         assertThat(Journal.check(data, "a", false)).isEmpty();
         assertThat(store(STOCK, "saga-files-1", List.of())).isEqualTo(saga);
         assertThat(store(STOCK, "saga-files-2", List.of())).isEmpty();
+        assertThat(store(STOCK, "saga-files-0", List.of())).isEqualTo(saga);
         assertThat(store(STOCK, "saga-files-3", List.of())).isEqualTo(saga);
     }
 

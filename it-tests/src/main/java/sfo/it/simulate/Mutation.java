@@ -846,6 +846,7 @@ enum Mutation {
                 s.openOperation(),
                 s.returnsTo(),
                 s.operations(),
+                s.permanentOperations(),
                 s.lastSigns(),
                 s.deaths(),
                 s.abstained(),

@@ -1,5 +1,6 @@
 package sfo.protocol.events;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.time.Instant;
@@ -55,8 +56,21 @@ public sealed interface GroupEvent extends StoredEvent {
     /** This appliance has stopped all of the group's resources. */
     record Released(long ordinal, String why, Instant at) implements GroupEvent {}
 
-    /** @param from the appliance to which the claim returns if the operation fails; empty if there is no other owner */
-    record OperationOpened(long ordinal, String saga, Optional<String> from, Instant at) implements GroupEvent {}
+    /**
+     * @param from the appliance to which the claim returns if the operation fails; empty if there is no other owner
+     * @param expires whether the saga may be removed when it is old; false for those of releases before 0.3.0
+     */
+    record OperationOpened(
+            long ordinal,
+            String saga,
+            Optional<String> from,
+            Instant at,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean expires)
+            implements GroupEvent {
+        public OperationOpened(long ordinal, String saga, Optional<String> from, Instant at) {
+            this(ordinal, saga, from, at, false);
+        }
+    }
 
     /** The saga that serves the group has begun to revert its steps, for an undo or a release. */
     record OperationReopened(long ordinal, String saga, String why, Instant at) implements GroupEvent {}

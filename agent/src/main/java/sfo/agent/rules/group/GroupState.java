@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import sfo.agent.rules.definition.SkipRules;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.model.AutoFailover;
@@ -39,6 +40,7 @@ import sfo.protocol.model.ReplicaRecord;
  * @param replicasSettled on the owner of the claim, whether a majority has stored that record or an equivalent one
  * @param returnsTo the appliance that gets the claim back if the open operation fails
  * @param operations ids of all sagas, oldest first
+ * @param permanentOperations how many of the oldest never expire
  */
 public record GroupState(
         long ordinal,
@@ -51,6 +53,7 @@ public record GroupState(
         Optional<String> openOperation,
         Optional<String> returnsTo,
         List<String> operations,
+        int permanentOperations,
         Map<String, Instant> lastSigns,
         Map<String, Instant> deaths,
         Optional<Instant> abstained,
@@ -81,6 +84,7 @@ public record GroupState(
             Optional.empty(),
             Optional.empty(),
             List.of(),
+            0,
             Map.of(),
             Map.of(),
             Optional.empty(),
@@ -127,6 +131,7 @@ public record GroupState(
             List<String> more = new ArrayList<>(operations);
             more.add(e.saga());
             next.operations = List.copyOf(more);
+            next.permanentOperations = e.expires() ? permanentOperations : more.size();
             next.openOperation = Optional.of(e.saga());
             next.returnsTo = e.from();
         } else if (event instanceof GroupEvent.OperationReopened e) {
@@ -212,6 +217,7 @@ public record GroupState(
         private Optional<String> openOperation;
         private Optional<String> returnsTo;
         private List<String> operations;
+        private int permanentOperations;
         private Map<String, Instant> lastSigns;
         private Map<String, Instant> deaths;
         private Optional<Instant> abstained;
@@ -237,6 +243,7 @@ public record GroupState(
             openOperation = from.openOperation;
             returnsTo = from.returnsTo;
             operations = from.operations;
+            permanentOperations = from.permanentOperations;
             lastSigns = from.lastSigns;
             deaths = from.deaths;
             abstained = from.abstained;
@@ -269,6 +276,7 @@ public record GroupState(
                     openOperation,
                     returnsTo,
                     operations,
+                    permanentOperations,
                     lastSigns,
                     deaths,
                     abstained,
@@ -302,9 +310,12 @@ public record GroupState(
         return replicas.isOutdated() && replicasSettled;
     }
 
-    /** The most recent operations, oldest first. */
+    /** The operations that have not expired, oldest first. */
     public List<String> history() {
-        return operations.subList(Math.max(0, operations.size() - HISTORY), operations.size());
+        return Stream.concat(
+                        operations.stream().limit(permanentOperations),
+                        operations.stream().skip(Math.max(permanentOperations, operations.size() - HISTORY)))
+                .toList();
     }
 
     public long version() {

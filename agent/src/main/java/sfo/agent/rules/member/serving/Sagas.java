@@ -92,7 +92,7 @@ public final class Sagas {
         String id = nextId(request.claim());
         boolean takesOver = request.kind() == SagaEvent.Kind.FAILOVER || request.kind() == SagaEvent.Kind.HAND_OVER;
         Optional<String> from = Optional.of(request.plan().from()).filter(it -> takesOver);
-        context.store((n, at) -> new GroupEvent.OperationOpened(n, id, from, at));
+        context.store((n, at) -> new GroupEvent.OperationOpened(n, id, from, at, true));
         context.tellSaga(id, request);
         return id;
     }

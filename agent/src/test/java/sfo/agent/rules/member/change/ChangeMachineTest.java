@@ -335,7 +335,7 @@ class ChangeMachineTest {
                 .containsExactly(
                         new GroupEvent.Defined(1, OFFERED, a.wall()),
                         new GroupEvent.ClaimKnown(2, made, "created", a.wall()),
-                        new GroupEvent.OperationOpened(3, "files-1", Optional.empty(), a.wall()));
+                        new GroupEvent.OperationOpened(3, "files-1", Optional.empty(), a.wall(), true));
         SagaRequest.Open open = a.opened().order();
         assertThat(a.opened().saga()).isEqualTo("files-1");
         assertThat(open.kind()).isEqualTo(Kind.START);

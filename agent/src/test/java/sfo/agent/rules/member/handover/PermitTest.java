@@ -609,7 +609,7 @@ class PermitTest {
         assertThat(a.events())
                 .containsExactly(
                         new GroupEvent.ClaimKnown(3, OFFER, "handover permitted by b", a.wall()),
-                        new GroupEvent.OperationOpened(4, "files-3", Optional.of("b"), a.wall()));
+                        new GroupEvent.OperationOpened(4, "files-3", Optional.of("b"), a.wall(), true));
         SagaRequest.Open open = a.opened().order();
         assertThat(a.opened().saga()).isEqualTo("files-3");
         assertThat(open.kind()).isEqualTo(Kind.HAND_OVER);
