@@ -26,9 +26,11 @@ import sfo.protocol.model.Names;
         name = "failover",
         description = {
             "Take over a group from a failed appliance. Run this on the standby.",
-            "Probes the failed appliance first, and is refused if it responds. Then takes over the volumes, shares,"
-                    + " IP addresses and MAC as one transaction: if a step fails, all steps are rolled back.",
+            "Probes the failed appliance first, and is refused if it responds, unless its lease has expired."
+                    + " Then takes over the volumes, shares"
+                    + " and addresses as one transaction: if a step fails, all steps are rolled back.",
             "If a fence device is configured for the failed appliance, it is powered off first and must be confirmed off."
+                    + " An expired lease can replace that confirmation."
         },
         footer = {
             "",

@@ -144,7 +144,8 @@ final class RecoveryCommands {
             description = {
                 "Serve a group again on its active appliance, when no other member can confirm the claim after a reboot.",
                 "Reachable members are asked first. Run this only if no unreachable member serves the group.",
-                "If the status reports NOT-SERVED, this restarts the group's resources, which interrupts clients briefly."
+                "If the status reports NOT-SERVED, this restarts the group's resources, which interrupts clients briefly.",
+                "A file system with errors is repaired first, which can take hours and remove damaged files."
             },
             footer = {"", "Example: sfo resume g1 --reason \"b is off for repair\""})
     static final class Resume extends OnGroup {

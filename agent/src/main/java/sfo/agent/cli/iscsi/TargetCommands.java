@@ -245,7 +245,7 @@ public final class TargetCommands extends CommandGroup {
             name = "set",
             description = {
                 "Change an iSCSI target. Settings that you do not specify stay the same.",
-                "Changing the access rules disconnects all initiators of the target. They log in again automatically."
+                "Changing the access rules can disconnect initiators. Those that keep their access log in again automatically."
             },
             footer = {
                 "",

@@ -168,7 +168,8 @@ final class AutoCommands extends CommandGroup {
             description = {
                 "Create a scheduled auto-service.",
                 "The service fails over with the group.",
-                "Only one service runs on a volume at a time. Runs missed during a failover or a pause are made"
+                "Only one service runs on a volume at a time, but a snapshot can start during a sync."
+                        + " Runs missed during a failover or a pause are made"
                         + " up by a single run."
             },
             footer = {
