@@ -248,7 +248,10 @@ public final class Client {
         print(out, text.toString());
     }
 
-    /** Java can switch off the echo only if both standard input and standard output are terminals. */
+    /**
+     * Reads an answer without echoing it, if possible. Java can switch off the echo only if both standard input and
+     * standard output are terminals.
+     */
     private @Nullable String secret() throws IOException {
         java.io.Console console = System.getProperty("sfo.terminal", "").startsWith("in,out") ? System.console() : null;
         if (console == null) {

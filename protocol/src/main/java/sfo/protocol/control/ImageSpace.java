@@ -4,8 +4,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 
 /**
- * The place where an appliance stores the snapshots of an ext4 or XFS volume, as image files; or a btrfs or ZFS
- * volume that it serves, which stores its own.
+ * The space in which an appliance stores a volume's snapshots. For ext4 and XFS, that is a directory of image files.
+ * For btrfs and ZFS, it is the served volume itself.
  *
  * @param device identifies the directory's file system, which several volumes may share
  * @param freeBytes the space that images may use

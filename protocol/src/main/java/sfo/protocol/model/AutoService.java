@@ -258,7 +258,7 @@ public record AutoService(
         return kind == Kind.SYNC && Destination.parse(destination).kind() == type;
     }
 
-    /** Unless the operator has chosen, a stream contains the volume's secrets and an rsync copy does not. */
+    /** Whether the copy includes the volume's secrets. By default, a stream does and an rsync copy does not. */
     public boolean copiesSecrets() {
         return secrets.orElse(syncsTo(Destination.Kind.BTRFS) || syncsTo(Destination.Kind.ZFS));
     }

@@ -28,7 +28,10 @@ public enum Durability {
         });
     }
 
-    /** The clients of a continuous share do not notice a failover, so it never inherits {@link #CLIENT}. */
+    /**
+     * The share's effective durability. A continuous share never inherits {@link #CLIENT}, because its clients do not
+     * notice a failover.
+     */
     public static Durability of(Share share, ServerSettings group) {
         return setOn(share)
                 .orElse(group.durability() == CLIENT && ContinuousShares.isOne(share) ? STRICT : group.durability());

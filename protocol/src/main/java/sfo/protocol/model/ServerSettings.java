@@ -22,8 +22,8 @@ public record ServerSettings(
     public static final int LONGEST_LEASE = 180;
 
     /**
-     * Linux renews a lease after two thirds of it. The last third must cover a network break of 25 s, and the TCP
-     * retransmission that follows it.
+     * The defaults, with an NFS lease of 90 s. Linux renews a lease after two thirds of it, and the last third must
+     * cover a network break of 25 s plus the next TCP retransmission.
      */
     public static final ServerSettings DEFAULT = new ServerSettings(false, 90);
 

@@ -77,7 +77,7 @@ public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardSt
                 newDashboard);
     }
 
-    /** A witness sends alerts, but has no remote dashboard. */
+    /** A copy without the dashboard's settings. A witness sends alerts, but has no remote dashboard. */
     public SharedSettings forWitness() {
         return new SharedSettings(alertsStamp, alerts, Stamp.NEVER, Dashboard.OFF);
     }
