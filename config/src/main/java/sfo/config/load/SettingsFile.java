@@ -73,7 +73,10 @@ public final class SettingsFile {
         return settings;
     }
 
-    /** HOCON merges adjacent objects, so a missing comma would silently drop the first of two peers. */
+    /**
+     * Reports missing commas between objects. HOCON merges adjacent objects, so a missing comma would silently drop the
+     * first of two peers.
+     */
     private void forgottenCommas() {
         try {
             int number = 0;

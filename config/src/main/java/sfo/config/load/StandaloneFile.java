@@ -100,7 +100,10 @@ public final class StandaloneFile {
         }
     }
 
-    /** HOCON silently merges objects that lack a comma between them, and lets the last of two equal keys win. */
+    /**
+     * Reports missing commas between objects, and duplicate keys. HOCON would silently merge the objects, and keep the
+     * last key.
+     */
     private void checkTokens(String text) {
         List<Set<String>> keys = new ArrayList<>(List.of(new HashSet<>()));
         int line = 1;
