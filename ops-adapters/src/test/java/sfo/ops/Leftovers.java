@@ -17,7 +17,10 @@ import sfo.ops.api.HostException;
 import sfo.ops.network.Namespace;
 import sfo.ops.volume.fs.Mounts;
 
-/** Removes what a {@link Sandbox} has left on this machine. Its name has the test process's ID, which reveals a killed run. */
+/**
+ * Removes what a {@link Sandbox} has left on this machine. A sandbox's name contains the test's process ID, so the
+ * leftovers of a killed run can be recognized.
+ */
 final class Leftovers {
     private static final Path NAMESPACES = Path.of("/run/netns");
     private static final Path TEMPORARY = Path.of(System.getProperty("java.io.tmpdir", "/tmp"));

@@ -49,9 +49,9 @@ public record Call(String tag, long deadlineNanos, Consumer<String> progress, Ex
     }
 
     /**
-     * This call, for work that grows with a volume. A command, a request to a storage daemon or a {@link #watch} then
-     * times out only if the counters stand still for all the time that was left. A command's own disk I/O counts too.
-     * The added time also applies to the original call.
+     * A copy of this call whose deadline is extended by progress, for work that takes longer on a larger volume. A
+     * command, a request to a storage daemon or a {@link #watch} gets its remaining time back whenever the counter
+     * advances. A command's own disk I/O also counts as progress. The added time also applies to the original call.
      *
      * @param bytes changes by the amount of work done; must not block
      */
@@ -70,7 +70,7 @@ public record Call(String tag, long deadlineNanos, Consumer<String> progress, Ex
         return !extension.counters.isEmpty();
     }
 
-    /** Begins one wait. */
+    /** Starts tracking the progress and deadline of one wait. */
     public ProgressWatch watch() {
         return new ProgressWatch(this, System::nanoTime);
     }

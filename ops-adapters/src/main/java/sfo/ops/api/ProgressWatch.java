@@ -9,11 +9,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
 /**
- * One wait within a {@link Call}. Progress restores the time that was left when the wait began, and never more, so a
- * loop that retries a failing command still ends. Use it from one thread at a time.
+ * Tracks the deadline of one wait within a {@link Call}. Progress resets the remaining time to its value at the start
+ * of the wait. It never grants more, so a loop that retries a failing command still times out. Use it from one thread
+ * at a time.
  */
 public final class ProgressWatch {
-    /** Health probes and status files may account for this many bytes per second. */
+    /** The bytes per second that do not count as progress, because health probes and status files may cause them. */
     private static final long NOISE = 16 << 10;
 
     private static final long LEAST_PROGRESS = 1 << 20;

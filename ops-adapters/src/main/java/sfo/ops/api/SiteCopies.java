@@ -23,7 +23,7 @@ public interface SiteCopies {
     /** A mounted volume's relation to the copies from which it is to be restored. */
     enum Content {
         EMPTY,
-        /** It has data that no restore from a copy of the same volume wrote. */
+        /** The volume has data that did not come from restoring a copy of the same volume. */
         FOREIGN,
         COPYING,
         COPIED,
@@ -44,7 +44,7 @@ public interface SiteCopies {
     /** Marks the volume, if it is empty, so that any member knows that it belongs to this restore. */
     void reserve(String group, Volume volume, List<Copy> copies, Call call) throws HostException;
 
-    /** Fills an empty volume with data and secrets, or continues to. No server may be running. */
+    /** Fills an empty volume with data and secrets, or resumes an interrupted restore. No server may be running. */
     void restore(GroupDefinition group, Volume volume, List<Copy> copies, Call call) throws HostException;
 
     /** The size of the LUN's restored file; 0 if there is none. */

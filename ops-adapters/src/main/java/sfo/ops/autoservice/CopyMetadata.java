@@ -134,7 +134,8 @@ final class CopyMetadata {
         String base = to.kind() == Destination.Kind.SSH
                 ? to.text().substring(to.text().indexOf('/')) + "/"
                 : "";
-        // The old versions stay anyway, so replacing all files at the end costs no space, and protects the last copy.
+        // --delay-updates protects the last copy from an interruption. It needs no extra space, because the old
+        // versions are kept anyway.
         return days == 0
                 ? List.of()
                 : List.of("--delay-updates", "--backup", "--backup-dir=" + base + DELETED + STAMP.format(now));

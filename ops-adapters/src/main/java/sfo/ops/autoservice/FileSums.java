@@ -28,7 +28,10 @@ import sfo.protocol.model.Destination;
  * @param scratch a directory that does not exist yet
  */
 record FileSums(Exec exec, Path directory, Path scratch) {
-    /** Holds a time shortly before the snapshot. A later file may have changed again within the same second. */
+    /**
+     * The file that stores a time shortly before the snapshot. A file modified after that time may have changed twice
+     * within one second, so its checksum cannot be reused.
+     */
     private static final String SETTLED = RsyncCopy.FILE_SUMS + "-settled";
 
     private static final DateTimeFormatter TIME =

@@ -25,10 +25,10 @@ public record ManifestProperties(Commands host, String snapshot) {
     }
 
     private static final String PROPERTY = "sfo:manifest";
-    /** A property holds less than 8 KiB. */
+    /** The length of one part of the manifest. A ZFS property holds less than 8 KiB. */
     private static final int PART = 4000;
 
-    /** Sets the number of parts last, so that an interrupted write leaves no manifest. */
+    /** Writes the manifest. Sets the number of parts last, so that an interrupted write leaves no manifest. */
     public void write(String manifest, Call call) throws HostException {
         ByteArrayOutputStream packed = new ByteArrayOutputStream();
         try (OutputStream out = new GZIPOutputStream(packed)) {

@@ -55,7 +55,10 @@ record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
         }
     }
 
-    /** Still copies the files, unless that would spoil a point-in-time copy. The run fails if it thereby misses LUNs. */
+    /**
+     * Copies the live files after a failed snapshot, unless that would overwrite a point-in-time copy. The run fails if
+     * LUNs had to be left out.
+     */
     private String withoutView(GroupDefinition group, AutoService service, HostException cause, Call call)
             throws HostException {
         views.close(group.name(), service, call);
@@ -206,7 +209,7 @@ record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
                 VolumeIdentity.read(place.root(group.name(), volume.name()))
                         .ifPresent(identity -> ids.put(volume.name(), identity.id()));
             } catch (HostException unavailable) {
-                // The status reports that volume's fault, which must not stop the copy of another.
+                // Skip this volume, so that the others can still be copied. The status reports its fault.
             }
         }
         return ids;

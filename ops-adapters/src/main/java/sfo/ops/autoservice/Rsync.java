@@ -44,7 +44,7 @@ final class Rsync {
         }
     }
 
-    /** For a caller that flushes the whole file system afterwards. */
+    /** Turns off rsync's fsync, for a caller that flushes the whole file system afterwards. */
     Rsync withoutFsync() {
         fsync = false;
         return this;

@@ -24,12 +24,12 @@ public record RsyncCopy(Exec exec, Destination at) {
     public static final String META = ".sfo/copy";
 
     public static final String MANIFEST = "manifest.json";
-    /** Holds the time of the last run that began. */
+    /** The file that stores the start time of the last run. */
     public static final String BEGUN = "begun";
 
     public static final String FILE_LIST = "files";
     public static final String FILE_SUMS = "sums";
-    /** Below {@link #META}, with a directory for each volume. */
+    /** The directory of secrets below {@link #META}. It has a subdirectory for each volume. */
     public static final String SECRETS = "secrets";
     /** An empty directory that marks a copy whose owners and ACLs are stored in extended attributes. */
     static final String FAKE_SUPER = ".sfo/fake-super";

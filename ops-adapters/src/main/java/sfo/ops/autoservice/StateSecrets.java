@@ -23,21 +23,26 @@ public final class StateSecrets {
     private static final Pattern NEEDED = Pattern.compile(
             "private/(passdb|secrets)\\.tdb|state/(account_policy|group_mapping|share_info|winbindd_idmap)\\.tdb|chap/[^.].*");
 
-    /** Below this offset are the locks for opening a tdb. Every change holds a write lock at or above it. */
+    /** The offset at which a tdb's write locks begin. Lower offsets are used only to lock the tdb while opening it. */
     private static final int TDB_TRANSACTION_LOCK = 8;
 
     private static final Duration LOCK_WAIT = Duration.ofSeconds(10);
 
     private StateSecrets() {}
 
-    /** Samba changes its databases in place. The other files are replaced atomically. */
+    /**
+     * Reads a file. A tdb is read under a lock, because Samba changes it in place; other files are replaced atomically.
+     */
     private static byte[] read(Path file) throws IOException, HostException {
         return file.toString().endsWith(".tdb")
                 ? ReadLock.read(file, TDB_TRANSACTION_LOCK, Call.within(LOCK_WAIT))
                 : Files.readAllBytes(file);
     }
 
-    /** Writes in place, because the agent puts back a database that is replaced. No server may be using {@code to}. */
+    /**
+     * Copies the secrets. Files are overwritten in place, because the agent would revert a replaced database. No server
+     * may be using {@code to}.
+     */
     public static void copy(Path from, Path to) throws HostException {
         for (String directory : DIRECTORIES) {
             for (Path file : RunFiles.list(from.resolve(directory))) {

@@ -289,7 +289,10 @@ public final class VolumeServices implements ServiceRuns {
         return exclusively(group, service, call, tagged -> copying.move(group, service, files, tagged));
     }
 
-    /** Waits outside the gate, so that stopping the service does not wait for a restore. */
+    /**
+     * Runs the work with the volume locked. It waits for the lock before entering the {@link Gate}, so that stopping
+     * the service does not wait for a restore.
+     */
     private <T> T exclusively(String group, AutoService service, Call call, Gate.Act<T> act) throws HostException {
         return guard.exclusively(group, service, call, () -> gate.pass(group, service, call, act));
     }

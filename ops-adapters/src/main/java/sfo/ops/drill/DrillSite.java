@@ -143,7 +143,10 @@ final class DrillSite {
         }
     }
 
-    /** An older kernel remembers a btrfs copy, and would refuse the replica as an outdated device of that file system. */
+    /**
+     * Unmounts the copy, and makes the kernel forget a btrfs device. An older kernel would otherwise refuse the replica
+     * as an outdated device of the same file system.
+     */
     private void unmount(Volume volume, Call call) throws HostException {
         Path point = mountPoints.apply(name, volume.name());
         Optional<Mounts.Mount> btrfs =

@@ -31,7 +31,7 @@ final class StockClients {
     private static final Duration EACH = Duration.ofSeconds(30);
     private static final int USERS_TRIED = 10;
     private static final String LOOPBACK = "127.0.0.1";
-    /** A server that refuses a client by its permissions is working. */
+    /** Matches a refusal of access, which still shows that the server is working. */
     private static final Pattern DENIED =
             Pattern.compile("NT_STATUS_(ACCESS_DENIED|ACCOUNT_)|NFS[34]ERR_(ACCES|PERM|GRACE)|Permission denied");
 

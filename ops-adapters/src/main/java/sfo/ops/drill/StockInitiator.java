@@ -42,7 +42,10 @@ record StockInitiator(Exec exec, BiFunction<String, String, Path> mountPoints) {
         }
     }
 
-    /** The secret goes to standard input. No valid name contains a comma. */
+    /**
+     * The initiator's command line. The secret goes to standard input. Names need no escaping, because they cannot
+     * contain commas.
+     */
     private static List<String> command(String address, IscsiTarget target, Lun lun) {
         List<String> command = new ArrayList<>(List.of(TOOL, "--read-only"));
         String options = "driver=iscsi,transport=tcp,portal=" + TargetLogin.portal(address, target) + ",target="

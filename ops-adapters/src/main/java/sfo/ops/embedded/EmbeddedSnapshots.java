@@ -37,7 +37,7 @@ record EmbeddedSnapshots(EmbeddedHost host) implements SnapshotAccess {
         Files.createSymbolicLink(point, directory.toAbsolutePath());
     }
 
-    /** Embedded clients cannot create links. */
+    /** Needs no protection against symbolic links, because embedded clients cannot create them. */
     @Override
     public void confine(Path root, Path point, Call call) throws IOException {
         bind(root, point, call);

@@ -134,7 +134,7 @@ final class FileSystems implements Adapter<Resource.MountedVolume> {
         });
     }
 
-    /** A volume here is a directory, which is sound if it exists. */
+    /** The file system check. An embedded volume is a directory, which passes if it exists. */
     Adapter<Resource.CheckedFileSystem> check() {
         return new Simple<>(Resource.CheckedFileSystem.class, host) {
             @Override

@@ -88,7 +88,8 @@ public final class Bundled {
         try {
             return C.memfd_create(name, MFD_CLOEXEC | MFD_EXEC);
         } catch (LastErrorException unknownFlag) {
-            return C.memfd_create(name, MFD_CLOEXEC); // Before Linux 6.3, every such file is executable.
+            // Kernels before 6.3 lack MFD_EXEC, and make every memfd executable.
+            return C.memfd_create(name, MFD_CLOEXEC);
         }
     }
 }

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Threads for frequent work that may hang. */
 public final class DaemonThreads {
-    /** Longer than the interval between probes. */
+    /** How long an idle thread is kept. This exceeds the interval between probes. */
     private static final long IDLE_SECONDS = 5;
 
     private DaemonThreads() {}

@@ -30,7 +30,10 @@ public final class KernelLog {
 
         static native long lseek(int fd, long offset, int whence) throws LastErrorException;
 
-        /** Nearly every call fails with EAGAIN, and an exception would cost more than the call. */
+        /**
+         * Reports failure by its result. Nearly every call fails with EAGAIN, and an exception would cost more than the
+         * call.
+         */
         static native NativeLong read(int fd, byte[] buffer, NativeLong bytes);
     }
 

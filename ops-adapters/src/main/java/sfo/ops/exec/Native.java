@@ -340,8 +340,9 @@ public final class Native {
     }
 
     /**
-     * Without TCP_NODELAY, a reply waits until the previous one is acknowledged. BBR paces a burst at the rate that it has
-     * measured, and a link that alternates between requests and replies always looks slow to it.
+     * Sets TCP_NODELAY and replaces BBR with CUBIC. Without TCP_NODELAY, a reply waits until the previous one is
+     * acknowledged. BBR paces a burst at the rate that it has measured, and a link that alternates between requests and
+     * replies always looks slow to it.
      */
     private static void tuneForRequests(int socket) {
         set(socket, IPPROTO_TCP, TCP_NODELAY, 1);

@@ -11,7 +11,7 @@ public final class ToolOutput {
 
     private static final int LINE_LENGTH = 400;
 
-    /** One line with each of these is always kept, because callers choose their advice by them. */
+    /** Phrases that must survive shortening, because callers search for them to choose their advice. */
     private static final List<String> CAUSES = List.of("No space left", "permission denied");
 
     /** nft reports an error for every rule of a script: its position, the error, the rule, and a line of markers. */
@@ -42,7 +42,7 @@ public final class ToolOutput {
         return String.join("; ", lines);
     }
 
-    /** Keeps the end too, where the error follows a long path. */
+    /** Shortens a line but keeps its end, because the error often follows a long path. */
     private static String shortened(String line) {
         return line.length() <= LINE_LENGTH
                 ? line

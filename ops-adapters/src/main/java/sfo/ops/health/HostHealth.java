@@ -139,7 +139,10 @@ public final class HostHealth implements HealthProbes {
         return found;
     }
 
-    /** A server may be waiting for a sleeping disk, so its hang counts only after a write has woken each volume. */
+    /**
+     * The servers' faults. A server may be waiting for a disk to spin up, so a hang is reported only after a write has
+     * woken each volume.
+     */
     private List<Fault> serverFaults(Watched watched, boolean now) throws HostException {
         List<Fault> found = watched.servers.faults(now ? Duration.ZERO : PROMPT, parts.offline);
         List<WriteProbe> asleep = watched.volumes.values().stream()
@@ -203,7 +206,8 @@ public final class HostHealth implements HealthProbes {
     public void cutOffFailed(String group, String term, Call call) throws HostException {
         Watched watched = groups.get(group);
         if (watched != null && watched.term.equals(Optional.of(term))) {
-            Duration limit = call.left(); // For each volume, because one may wait minutes for its disk.
+            // Give each volume the full time limit, because one may wait minutes for its disk.
+            Duration limit = call.left();
             for (VolumeWatch volume : watched.volumes.values()) {
                 volume.cutOffIfFailed(Call.of(call.tag(), limit));
             }

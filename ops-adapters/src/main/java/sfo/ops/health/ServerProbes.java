@@ -98,7 +98,8 @@ final class ServerProbes {
                     .filter(fault -> !fault.hangs() || System.nanoTime() - excusedUntil >= 0)
                     .ifPresent(found::add);
         }
-        // An iSCSI server without targets refuses connections, as it may still do while they are being added again.
+        // Ignore refused iSCSI connections while the server has no targets, and briefly afterwards while they are being
+        // added.
         if (ResourceNames.targetsWithout(targets, offline.of(group)).isEmpty()) {
             withoutTargetsUntil = System.nanoTime() + TIMEOUT.toNanos();
         }

@@ -109,7 +109,10 @@ public final class AllocatedFiles implements LunFiles {
         }
     }
 
-    /** zfs-fuse has no fallocate. A sparse file loses nothing, because ZFS writes every change to a new block. */
+    /**
+     * False on zfs-fuse, which has no fallocate. Preallocation would not help there, because ZFS writes every change to
+     * a new block.
+     */
     private static boolean canAllocate(Path path) throws IOException {
         return !Files.getFileStore(path).type().equals("fuse.zfs");
     }

@@ -62,7 +62,7 @@ public final class ChapSecrets {
                 + "; to set a new secret, run: sfo target set GROUP TARGET --chap-user NAME --chap-secret FILE");
     }
 
-    /** Gives a user without a secret one that nobody knows, and returns whether it did. */
+    /** Sets a random secret if the user has none, which blocks logins. Returns whether it did. */
     public static boolean lockIfMissing(String user, Collection<Path> mounts) throws HostException {
         boolean missing = mounts.stream()
                 .allMatch(mount -> Files.notExists(mount.resolve(FOLDER).resolve(user)));

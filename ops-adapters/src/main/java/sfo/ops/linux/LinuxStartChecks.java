@@ -40,7 +40,10 @@ record LinuxStartChecks(
         OfflineResources offline,
         UnitAdapter units)
         implements StartChecks {
-    /** Samba creates about 2 MiB of databases in the run directory, and as much on the volume at its first start. */
+    /**
+     * The free space that a start needs. Samba creates about 2 MiB of databases in the run directory, and as much on
+     * the volume at its first start.
+     */
     private static final long ROOM = 4 << 20;
 
     private static final int FILES = 100;

@@ -44,7 +44,9 @@ final class LinuxUsers implements UserAccounts {
                         .toList());
     }
 
-    /** A directory service may be too large to list, so it is asked only for the keys. */
+    /**
+     * All local entries, and those of a directory service for the given keys. The directory may be too large to list.
+     */
     private List<String[]> entries(String database, Set<String> keys, Call call) throws HostException {
         String lines = exec.need(call, "getent", "-s", "files", database);
         if (!keys.isEmpty()) {

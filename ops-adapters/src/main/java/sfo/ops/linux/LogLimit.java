@@ -13,7 +13,10 @@ import sfo.ops.volume.qemu.daemon.FailedRequests;
 
 /** Starts {@code log-limit.c} for the logs of servers and mirror daemons. Like them, it outlives the agent. */
 public final class LogLimit {
-    /** A search of the whole run directory would enter mounts, which can hang or hold users' files. */
+    /**
+     * The patterns of the log files. Searching the whole run directory would enter mounts, which can hang or hold
+     * users' files.
+     */
     private static final List<String> LOGS = List.of("log-limit.log", "servers/*/*/*.log", "mirror/mirror/*/*.log");
 
     private LogLimit() {}

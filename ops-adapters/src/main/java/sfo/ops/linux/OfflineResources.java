@@ -35,7 +35,11 @@ import sfo.protocol.plan.Resource;
 final class OfflineResources {
     private static final List<String> SERVERS = List.of("SmbServer", "NfsServer", "IscsiServer");
 
-    /** A running server, and what it leaves out. That is unknown while it is being changed. */
+    /**
+     * A running server.
+     *
+     * @param withheld the resources that it does not serve; absent while the server is being changed
+     */
     private record Running(Resource server, Optional<Set<String>> withheld) {}
 
     private final Map<Path, Running> running = new ConcurrentHashMap<>();
@@ -186,7 +190,10 @@ final class OfflineResources {
         running.remove(file(server));
     }
 
-    /** Whether the servers of these resources leave out what is being restored, and nothing intact. If not, asks for a repair. */
+    /**
+     * Whether the servers of these resources have taken offline everything that is being restored, and nothing that is
+     * intact. If not, requests a repair.
+     */
     boolean areCurrent(String group, List<String> resources) throws HostException {
         for (String kind : resources.stream()
                 .map(name ->

@@ -30,7 +30,10 @@ final class SlowFlushes {
     private static final Duration REFRESH = Duration.ofMinutes(10);
     private static final Duration RETRY = Duration.ofSeconds(30);
 
-    /** Only a volume's first measurement is awaited, and a hung disk must not make the check time out. */
+    /**
+     * How long to wait for a volume's first measurement; later ones are not awaited. It is short so that a hung disk
+     * cannot make the check time out.
+     */
     private static final Duration FIRST_WAIT = Duration.ofMillis(1_200);
 
     private static final Pattern DEVICE = Pattern.compile("(?m)^[\\[ \\t]+(/dev/[^]\\s]+)");
@@ -79,7 +82,10 @@ final class SlowFlushes {
         return probes.computeIfAbsent(key, unknown -> new Probe<>(new Result(Optional.empty(), Duration.ZERO)));
     }
 
-    /** A volume without shares counts if its future shares will be strict, unless it is used for iSCSI. */
+    /**
+     * Whether the volume has a share with strict durability. A volume without shares counts if its future shares will
+     * be strict, unless it is used for iSCSI.
+     */
     private static boolean isStrict(GroupDefinition group, Volume volume) {
         List<Share> shares = group.shares().stream()
                 .filter(share -> share.volume().equals(volume.name()))

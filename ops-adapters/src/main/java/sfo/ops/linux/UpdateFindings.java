@@ -54,7 +54,7 @@ public final class UpdateFindings {
                 .toList();
     }
 
-    /** Leaves out the forked children, of which Samba has one for each client. */
+    /** The servers' processes, without their forked children. Samba forks one for each client. */
     private static Stream<Long> servers(String group) throws HostException {
         if (!Files.exists(GroupServers.namespace(group))) {
             return Stream.empty();

@@ -83,8 +83,9 @@ public final class Connections {
      */
     record Counters(long accepted, long opened, long established, long external) {
         /**
-         * Whether the clients' connections are those of an earlier time. A probe counts as both accepted and opened, and
-         * stays on loopback. The age is limited in case other traffic adds up to the same numbers.
+         * Whether the counters indicate that no client has connected or disconnected since {@code earlier}. Health
+         * probes cancel out: each counts as both accepted and opened, and stays on loopback. Other traffic could cancel
+         * out too, so this is trusted only for a limited time.
          */
         boolean showSameClients(Counters earlier, Duration age) {
             return (accepted == earlier.accepted && established == earlier.established)

@@ -102,7 +102,7 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
         }
     }
 
-    /** A step waits for the probe that was started ahead of it, and uses its result. */
+    /** Probes the address, or waits for a probe that was started in advance and reuses its result. */
     private Facts verdict(FreeAddress resource, Call call) throws HostException {
         Nic nic = ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance());
         ReentrantLock lock = nic.use() == Nic.Use.SPARE

@@ -54,7 +54,10 @@ final class Inquiry implements AutoCloseable {
         neighbours(where, device, new Mac(device.mac()), senders, frame -> true, call);
     }
 
-    /** Adds probes from a MAC address that change no host's entry for another. Only replies sent to that address count. */
+    /**
+     * Adds probes that are sent from the given MAC address, and counts only the replies sent back to it. The probes do
+     * not change any host's existing neighbour entries.
+     */
     void roundTrip(Namespace where, Ip.Link device, Mac from, Collection<InetAddress> targets, Call call)
             throws HostException {
         byte[] mac = from.octets();

@@ -25,9 +25,12 @@ public final class LinkProbes {
     /** The delay before the next test, after the gateway has answered on an otherwise silent network. */
     private static final Duration RETEST = Duration.ofSeconds(5);
 
-    /** A member stands by for this long before its first test of a second MAC address. An owner resumes sooner. */
+    /**
+     * How long a member stands by before it first tests a second MAC address. An appliance that owns the group resumes
+     * it within this time.
+     */
     private static final Duration FIRST_MAC_TEST = Duration.ofSeconds(10);
-    /** The test is repeated only until it has passed. */
+    /** The interval at which the MAC test is repeated until it passes. */
     private static final Duration MAC_RETEST = Duration.ofMinutes(1);
 
     private record Standby(Nic nic, long testAt) {}
@@ -91,7 +94,7 @@ public final class LinkProbes {
         boolean tests = SecondMac.applies(slot, nic);
         Standby standby = standbys.get(key);
         if (standby == null || !standby.nic.equals(nic)) {
-            // Only once, so that an administrator can take the NIC down.
+            // Bring the NIC up only once, so that an administrator can take it down again.
             if (nic.use() == Nic.Use.SPARE) {
                 ports.raiseSpare(nic.device(), call);
             }

@@ -73,7 +73,7 @@ final class LinkWatch implements AutoCloseable {
 
     private void readCarriers() throws HostException {
         if (Exec.find("ip").isEmpty()) {
-            return; // A witness needs none, and a member reports it as a missing prerequisite.
+            return; // A witness does not need ip, and a member reports it as a missing prerequisite.
         }
         // On Linux, this clock starts at boot.
         boolean recent = !connected.isEmpty() || System.nanoTime() < BOOTING.toNanos();

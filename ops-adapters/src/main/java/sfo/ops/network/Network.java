@@ -76,7 +76,8 @@ public final class Network implements AutoCloseable {
         if (link.isEmpty()) {
             return Map.of();
         }
-        // A reply to a probe names no address of an ipvlan, so only its NIC receives it.
+        // For an ipvlan, probe from its NIC. The replies name none of the ipvlan's addresses, so only the NIC receives
+        // them.
         Optional<Ip.Link> nic = link.get().kind().equals("ipvlan")
                 ? ip.links(host, call).stream()
                         .filter(it -> it.index() == link.get().parent())

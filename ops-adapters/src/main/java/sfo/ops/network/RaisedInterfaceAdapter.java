@@ -80,7 +80,7 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         Namespace group = Namespace.of(resource.group()).needed();
         Ip.Link link = closed(ip, group, definition.slot(), call);
         if (link.up()) {
-            return; // It may already be serving clients.
+            return; // Leave it alone, because it may already be serving clients.
         }
         try {
             raise(ip, group, definition, resource.appliance(), link, call);
@@ -102,7 +102,10 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         }
     }
 
-    /** A spare NIC that was moved has only now gained carrier, so its switch port may still block. */
+    /**
+     * Waits for the switch port of a spare NIC to forward. Moving the NIC reset its link, so the port may still be
+     * blocking.
+     */
     private Call awaitMovedNic(RaisedInterface resource, Namespace group, Ip.Link link, Call call)
             throws HostException {
         return link.isSubinterface()

@@ -126,8 +126,9 @@ final class SecondMac {
     }
 
     /**
-     * A switch that has stopped learning still delivers to an address from an earlier test. A virtual NIC therefore varies
-     * the last two octets: its switch drops frames, but does not disable the port.
+     * The MAC address for the test. A virtual NIC gets a new one each time, because a switch that has stopped learning
+     * still delivers to an address from an earlier test. That is safe because a virtual switch only drops frames, and
+     * does not disable the port.
      */
     static Mac testAddress(Ip.Link nic) {
         Mac fixed = Addresses.localMac("test " + nic.mac());

@@ -53,7 +53,7 @@ record BlockStore(Exec exec, Path stores, String name, Path point) {
         }
         RunFiles.folder(point, "rwx------");
         try (LoopDevice loop = LoopDevice.over(image)) {
-            // This only spares the page cache, and not every file system supports it.
+            // Ignore a failure: direct I/O only saves page cache, and not every file system supports it.
             exec.run(call, "losetup", "--direct-io=on", loop.path().toString());
             exec.need(call, "mount", "-t", ext4 ? "ext4" : "xfs", loop.path().toString(), point.toString());
         } catch (IOException e) {

@@ -46,7 +46,10 @@ record BtrfsSource(Exec exec, String location) implements CopySource {
         return copies;
     }
 
-    /** A snapshot counts as received only when it is complete, and btrfs verifies its checksums as it is read. */
+    /**
+     * Checks only that the snapshot is still read-only. A received snapshot is always complete, and btrfs verifies its
+     * checksums on reading.
+     */
     @Override
     public Check check(Copy copy, Call call) throws HostException {
         List<String> argv = new ArrayList<>(SnapshotVolume.at(at()));

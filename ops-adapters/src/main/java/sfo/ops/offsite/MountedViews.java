@@ -73,7 +73,7 @@ public final class MountedViews implements SyncViews {
         }
     }
 
-    /** Short, because it is part of a socket's path. */
+    /** The ID of the service's view. It is short because it is part of a socket's path. */
     private static String key(String group, AutoService service) {
         return UUID.nameUUIDFromBytes((group + "/" + service.name()).getBytes(StandardCharsets.UTF_8))
                 .toString()
@@ -135,7 +135,10 @@ public final class MountedViews implements SyncViews {
         }
     }
 
-    /** The device is writable, so the kernel can replay the journal of a copy that outlasted the freeze. */
+    /**
+     * Mounts the view read-only. The device is writable, so the kernel can replay the journal if the freeze ended
+     * before the view was taken.
+     */
     private void mount(Path device, Volume volume, String key, Call call) throws HostException {
         boolean xfs = volume.fileSystem() == Volume.FileSystem.XFS;
         exec.need(

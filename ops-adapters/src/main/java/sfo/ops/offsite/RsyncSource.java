@@ -138,7 +138,7 @@ record RsyncSource(Exec exec, Place place, String location) implements CopySourc
             fetchMetadata(copy, scratch.path(), call);
             Path secrets = scratch.path().resolve(RsyncCopy.META).resolve(RsyncCopy.SECRETS);
             for (Volume volume : copy.manifest().group().volumes()) {
-                // If the first volume is left out, its passwords belong on the one that is first now.
+                // If the original first volume is not restored, put its passwords on the new first volume.
                 Volume home = target.group()
                         .volume(volume.name())
                         .orElse(target.group().volumes().get(0));

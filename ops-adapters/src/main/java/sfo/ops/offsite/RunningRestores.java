@@ -13,7 +13,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
 
-/** Keeps a group's restore and the unmounting of its volumes apart. The unmount prevails. */
+/** Keeps a group's volumes from being restored and unmounted at the same time. An unmount cancels the restore. */
 public final class RunningRestores {
     private final Exec exec;
     private final Path run;

@@ -43,7 +43,7 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
         return CopySource.newestFirst(new PoolVolume(exec, there(), dataset(), Path.of("/")).names(call));
     }
 
-    /** A snapshot gets its manifest when all its datasets have arrived. */
+    /** Finds the newest snapshot with a manifest, which is added only after all its datasets have arrived. */
     @Override
     public List<Copy> find(Call call) throws HostException {
         for (String snapshot : snapshots(call)) {
@@ -109,7 +109,8 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
             restoreThrough(staging, copy, target, call);
         } catch (HostException e) {
             try {
-                // The restore may continue on another member. The call has no tag, so stopping the restore spares it.
+                // Clean up now, because the restore may continue on another member. Use an untagged call, so that
+                // stopping the restore does not kill this command.
                 destroy(staging, Call.within(Duration.ofSeconds(20)));
             } catch (HostException left) {
                 e.addSuppressed(left);
@@ -197,7 +198,7 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
         if (path.isEmpty()) {
             StateSecrets.copy(from.resolve(".sfo"), target.root().resolve(".sfo"));
         }
-        RunFiles.delete(from.resolve(".sfo")); // Its links would keep the LUNs' space in use.
+        RunFiles.delete(from.resolve(".sfo")); // The hard links in .sfo would keep the LUNs' space in use.
         new LargeFiles(exec, from, target.directory(path)).moveContents(call);
         List<String> options = new ArrayList<>(target.options());
         options.addAll(List.of("--remove-source-files", "--no-inc-recursive"));

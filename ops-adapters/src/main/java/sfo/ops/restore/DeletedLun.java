@@ -43,7 +43,7 @@ record DeletedLun(Exec exec, LunFile file) {
         Path draft = file.root().resolve(".sfo/lun.new");
         RunFiles.folder(draft.resolveSibling(""), "rwx------");
         try {
-            // A write sets the modification time before its data arrives.
+            // Allow a margin, because a write sets the modification time before its data arrives.
             Instant idleSince = Instant.now().minus(Duration.ofMinutes(1));
             exec.need(call, "cp", "--reflink=auto", "--dereference", "--", from, draft.toString());
             Durable.sync(draft);

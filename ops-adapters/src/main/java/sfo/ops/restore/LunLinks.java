@@ -112,7 +112,7 @@ final class LunLinks {
         return entries;
     }
 
-    /** A LUN is served without a link if there is no room for one. */
+    /** Creates the hard link, and returns whether it did. The LUN is still served if there is no room for the link. */
     private static boolean create(LunFile file, FileId served) throws IOException {
         Optional<FileId.Open> found = served.isAt(file.path()) ? FileId.Open.of(file.path()) : served.open(file.root());
         if (found.isEmpty()) {

@@ -46,7 +46,10 @@ final class ServedLuns {
     private final DirectoryEvents events;
     private final LunLinks links;
     private final Worker worker;
-    /** Set only under this object's lock, like every change of the server. A released server thus never starts again. */
+    /**
+     * Set only under this object's lock, which guards every change of the server, so that a released server never
+     * restarts.
+     */
     private volatile Optional<Running> running = Optional.empty();
 
     ServedLuns(Exec exec, GroupServers servers, DirectoryEvents events, String group, Path record) {

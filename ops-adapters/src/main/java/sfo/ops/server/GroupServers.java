@@ -211,7 +211,8 @@ public final class GroupServers {
         unit.add("--property=OOMPolicy=continue");
         // Units stop in reverse order. At a system shutdown, the agent closes the address before the server stops.
         unit.add("--property=Before=sfo-agent.service");
-        // Only the agent can start a server with its targets and its clients' state. needrestart skips such a unit.
+        // Keep needrestart from restarting the unit. Only the agent can start a server with its targets and its
+        // clients' state.
         unit.add("--property=RefuseManualStop=yes");
         // tgtd ignores SIGTERM. Without an agent, it would delay a shutdown by 90 s.
         unit.add("--property=TimeoutStopSec=2s");

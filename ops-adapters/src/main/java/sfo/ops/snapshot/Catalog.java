@@ -183,7 +183,7 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
             return;
         }
         if (isSavedFiles(id)) {
-            // Half of the files must never pass for the snapshot.
+            // Rename before deleting, so that a partly deleted directory is never mistaken for the snapshot.
             Path doomed = root().resolve(SAVED).resolve("removing");
             Tree.delete(doomed, cancellation);
             Tree.delete(Files.move(doomed.resolveSibling(id), doomed), cancellation);
@@ -193,7 +193,10 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
         }
     }
 
-    /** Replication by snapshots sends nothing while the volume's files are unchanged. A full volume only delays it. */
+    /**
+     * Rewrites a marker file to trigger snapshot replication, which sends nothing while the files are unchanged. A
+     * failure, as on a full volume, only delays replication.
+     */
     void noteChange() throws HostException {
         if (!hasImages()) {
             try {
@@ -209,7 +212,10 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
         }
     }
 
-    /** Images outlive their volume. */
+    /**
+     * Whether the snapshot is an image of an earlier volume with the same name. Images are kept when a volume is
+     * destroyed.
+     */
     boolean predatesVolume(String id, Call call) throws IOException, HostException {
         return hasImages()
                 && VolumeIdentity.read(root())

@@ -215,7 +215,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
         return "wait for the sync; or, to end it, run: sfo auto disable " + catalog.group() + " " + sync.name();
     }
 
-    /** A sync removes its temporary snapshot without the lock, so nothing else may use or unmount it. */
+    /** Refuses the temporary snapshot of a running sync, because the sync removes it without taking the lock. */
     private void requireNotTemporary(Catalog catalog, String id) throws Refused {
         Optional<AutoService> sync = runningSync(catalog).filter(service -> id.equals(".sync-" + service.name()));
         if (sync.isPresent()) {
@@ -245,7 +245,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
         List<SnapshotView> views = new ArrayList<>();
         try {
             for (String id : catalog.ids(call)) {
-                // Replication's own snapshots are not the operator's to use.
+                // Operators may not use the snapshots that replication takes.
                 if (volume.dataset().isEmpty() || !id.startsWith(SnapshotName.RESERVED)) {
                     views.add(catalog.view(id, self, call));
                 }

@@ -36,7 +36,10 @@ public final class LinuxSnapshotAccess implements SnapshotAccess {
     /** A group's running servers. */
     @FunctionalInterface
     public interface Servers {
-        /** Whether they leave out exactly what is being restored. If not, asks for them to be updated. */
+        /**
+         * Whether the servers have taken offline exactly the resources that are being restored. If not, requests an
+         * update.
+         */
         boolean areCurrent(String group, List<String> resources) throws HostException;
     }
 

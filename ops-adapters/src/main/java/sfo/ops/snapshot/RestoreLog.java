@@ -35,7 +35,10 @@ public record RestoreLog(Path root) {
         return root.resolve(".sfo/snapshot-restores");
     }
 
-    /** Ignores a restore that has ended, even if a backup of {@code .sfo} brings its log back. */
+    /**
+     * The unfinished restore, if any. One that has ended is ignored, even if a backup of {@code .sfo} brings its log
+     * back.
+     */
     Optional<RestoreState> unfinished() throws HostException {
         return !Files.exists(current())
                 ? Optional.empty()
@@ -64,7 +67,8 @@ public record RestoreLog(Path root) {
     }
 
     /**
-     * Why a unit must not start. Its files are unknown, so a restore that replaces any of the group's counts.
+     * Why a unit must not start. It is unknown which files the unit uses, so any restore that replaces data in the
+     * group blocks it.
      *
      * @param volumes the directory with the mount points of the group's volumes
      */
@@ -105,7 +109,10 @@ public record RestoreLog(Path root) {
         }
     }
 
-    /** Keeps room for the next record, because a step may fill the volume. A snapshot would pin an older reserve. */
+    /**
+     * Stores the state, and reserves space for the next record, because a step may fill the volume. The reserve is
+     * recreated each time, because deleting one that is in a snapshot would free nothing.
+     */
     void write(RestoreState state) throws IOException {
         Path reserve = root.resolve(".sfo/snapshot-restore.reserve");
         Durable.delete(reserve);

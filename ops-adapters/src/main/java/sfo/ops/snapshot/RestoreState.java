@@ -35,7 +35,7 @@ record RestoreState(
         STOP,
         SAVE,
         COPY,
-        /** Gives a copy that replaces nothing its name. */
+        /** Moves the staged copy to its destination. Used if the restore replaces nothing. */
         PLACE,
         /** Puts back what was saved. */
         ROLL_BACK,
@@ -77,7 +77,7 @@ record RestoreState(
         };
     }
 
-    /** The same stage if there is no way back, so that it must be tried again. */
+    /** The stage that follows a failure. If no rollback is possible, it is the current stage, which must be retried. */
     Stage afterFailure() {
         return switch (stage) {
             case STOP, SAVE, PLACE -> Stage.DISCARD;
@@ -87,7 +87,7 @@ record RestoreState(
         };
     }
 
-    /** The step's outcome replaces that of an earlier attempt. */
+    /** The state after a step. The step's outcome replaces that of any earlier attempt. */
     RestoreState then(Stage next, Views.StepView step, Instant now) {
         List<Views.StepView> all = Stream.concat(
                         steps.stream().filter(other -> !other.id().equals(step.id())), Stream.of(step))

@@ -37,7 +37,7 @@ record RestoreSteps(
     static final String LIVE = SnapshotMounts.LIVE;
     static final String SOURCE = ".source";
 
-    /** For the log and the file system's own records. */
+    /** The bytes to keep free for the log and the file system's metadata. */
     private static final long RESERVE = 1L << 20;
 
     private interface Work<T> {
@@ -87,7 +87,7 @@ record RestoreSteps(
     SnapshotRestore.Preview preview() throws IOException, HostException {
         return withViews(request.snapshot(), (source, live) -> {
             requirePaths(source, live);
-            // The server may still have the file of a deleted LUN open.
+            // Restoring a deleted LUN file counts as replacing it, because the server may still have it open.
             boolean replaces =
                     live.find(to()).exists() || resources("lun:").stream().anyMatch(lun -> lun.startsWith(to()));
             if (replaces && !path().equals(to())) {
@@ -118,7 +118,7 @@ record RestoreSteps(
 
     private List<String> stops(Tree live) throws IOException, HostException {
         List<String> concerned = catalog.log().concerned(request.resources(), request.to());
-        // The other names of a file can be in any share.
+        // A file with hard links stops all shares, because its other links can be in any of them.
         boolean linked = live.find(to()).isLinked() && !resources("lun:").contains(to());
         return request.resources().keySet().stream()
                 .filter(name -> concerned.contains(name) || (linked && !name.startsWith("lun:")))
@@ -203,7 +203,7 @@ record RestoreSteps(
         Set<Path> internal =
                 SnapshotRestore.INTERNAL.stream().map(Tree.TOP::resolve).collect(Collectors.toCollection(HashSet::new));
         catalog.access().mountsBelow(catalog.root()).forEach(mount -> internal.add(mount.resolve(".zfs")));
-        // A nested subvolume or dataset has the links to its own LUNs.
+        // Also exclude the .sfo directory of a nested subvolume or dataset, which holds the hard links to its LUNs.
         resources("lun:").stream()
                 .flatMap(lun -> Tree.ancestors(lun).stream())
                 .map(above -> above.resolve(".sfo"))
@@ -223,7 +223,7 @@ record RestoreSteps(
                 path(),
                 excluded,
 
-                // A rollback also removes a share or LUN that the restore has half created.
+                // A rollback protects no paths, so that it can remove a share or LUN that the restore has half created.
                 snapshot.equals(request.snapshot()) ? resources("") : Set.of(),
                 resources("lun:"),
                 catalog.store() instanceof BtrfsVolume,
@@ -292,7 +292,7 @@ record RestoreSteps(
         return live.at(top).resolve(".sfo/restoring");
     }
 
-    /** Copies data that replaces nothing out of the clients' sight. */
+    /** Copies the data to a staging directory that clients cannot see. Used if the restore replaces nothing. */
     void stage() throws IOException, HostException {
         withViews(request.snapshot(), (source, live) -> {
             Path staging = staging(live);
@@ -304,7 +304,7 @@ record RestoreSteps(
         });
     }
 
-    /** Removes the staged copy, after giving it its name if {@code place}. */
+    /** Removes the staging directory. If {@code place}, first moves the copy to its destination. */
     void unstage(boolean place) throws IOException, HostException {
         removeViews(catalog, call);
         try {

@@ -27,10 +27,10 @@ public interface SnapshotAccess {
 
     void mount(Snapshots store, Path root, String id, Path point, Call call) throws IOException, HostException;
 
-    /** Shows a directory read-only. */
+    /** Makes a directory available read-only at another path. */
     void bind(Path directory, Path point, Call call) throws IOException, HostException;
 
-    /** Shows the volume so that no symbolic link is followed. */
+    /** Makes the volume available at a path below which no symbolic link is followed. */
     void confine(Path root, Path point, Call call) throws IOException, HostException;
 
     boolean isMounted(Path point) throws HostException;

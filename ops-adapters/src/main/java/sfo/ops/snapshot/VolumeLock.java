@@ -16,7 +16,7 @@ import sfo.protocol.model.ReasonCode;
 /** Lets one job at a time work on a volume's snapshots, and ends that job when the volume is released. */
 final class VolumeLock implements Cancellation {
     private static final Duration LONGEST_JOB = Duration.ofDays(7);
-    /** A job on a hung disk cannot end, and must not keep the group from leaving. */
+    /** How long to wait for a cancelled job. A job on a hung disk never ends, and must not block a move. */
     private static final Duration LONGEST_CANCEL = Duration.ofSeconds(5);
 
     interface Job<T> {

@@ -197,7 +197,7 @@ public final class SplitBrainCopy {
         }
     }
 
-    /** A reserved file is allocated in full, but only the pieces with data are copied. */
+    /** Estimates the copy's size from the pieces that have data, because a reserved file is allocated in full. */
     private long allocated(Exec exec, Call call) throws HostException, IOException {
         long pieces = 0;
         for (long at = Native.nextData(backing.path(), 0); at < backing.volume().bytes(); pieces++) {
@@ -247,7 +247,7 @@ public final class SplitBrainCopy {
         }
     }
 
-    /** Skips the holes of a file, but never its last piece. */
+    /** The offset of the next piece to copy. Holes in a file are skipped, but its last piece is always copied. */
     private long nextPiece(long from) throws IOException {
         long last = backing.volume().bytes() - 1;
         return backing.isDevice() || from > last

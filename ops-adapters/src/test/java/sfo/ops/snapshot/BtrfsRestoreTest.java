@@ -40,7 +40,10 @@ class BtrfsRestoreTest extends RestoreContract {
         assertUnchangedDataIsNotRead();
     }
 
-    /** The snapshot's name dates it before every file, so each file that a restore visits counts as written. */
+    /**
+     * The date in the snapshot's name is older than every file, so the restore counts each file that it visits as
+     * written.
+     */
     @Test
     void aChangedHardLinkVisitsNoUnrelatedDirectory() throws Exception {
         onVolume("mkdir data/{a,b,many}; touch data/many/{1..100}; echo old >data/a/f; ln data/a/f data/b/f");

@@ -45,7 +45,7 @@ abstract class RestoreContract extends Sandbox {
     private static final Map<String, String> RESOURCES =
             Map.of("smb:s", "/data", "nfs:n", "/other", "lun:vm/1", "/luns/vm");
 
-    /** Passes every handler, as the end of the process would. */
+    /** Simulates the death of the process. It is an Error so that no exception handler catches it. */
     private static final class Killed extends Error {
         private static final long serialVersionUID = 1L;
     }

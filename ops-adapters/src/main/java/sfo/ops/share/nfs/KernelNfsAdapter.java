@@ -304,7 +304,8 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
             StatusMonitor.kill(servers, server);
             stopThreads(server, call);
         }
-        servers.stop(server, GRACE, call); // Until now, a start script could still start nfsd.
+        // Stop the threads again, because a start script may have started nfsd before it was killed.
+        servers.stop(server, GRACE, call);
         if (begun && Files.exists(GroupServers.namespace(resource.group()))) {
             // Unpacking the script recreates the server's directory, which stays until nfsd has stopped.
             stopThreads(server, call);

@@ -213,7 +213,7 @@ public final class NfsConf {
         out.append("    SecType = sys;\n    Transports = TCP;\n");
         out.append(mixed ? "    Attr_Expiration_Time = 0;\n" : "");
         TreeMap<String, String> options = new TreeMap<>(share.options());
-        options.remove(NfsLocks.OPTION); // NfsGlobals renders it.
+        options.remove(NfsLocks.OPTION); // NfsGlobals renders this option.
         options.remove(Durability.OPTION);
         options.putIfAbsent("Squash", "Root_Squash");
         options.keySet().removeAll(NfsExport.OPTIONS);

@@ -41,7 +41,7 @@ public final class Changes {
     final Path list;
     final Cancellation cancellation;
 
-    /** The changed inodes that have several links. A collision only copies a file needlessly. */
+    /** The hashes of the changed inodes that have several links. A hash collision only causes a needless copy. */
     private final BitSet linked;
 
     private final Set<Path> kept = new TreeSet<>();
@@ -165,7 +165,10 @@ public final class Changes {
         }
     }
 
-    /** A file that is restored alone stays linked to its other names. */
+    /**
+     * Whether the file must be recreated to get the source's hard links. A file that is restored on its own keeps its
+     * existing links, if they are unchanged.
+     */
     private boolean needsLinks(Path path, Inode wanted, Inode found) {
         boolean same = !found.exists()
                 || selection.absent().isPresent()
@@ -298,7 +301,7 @@ public final class Changes {
         return kept;
     }
 
-    /** The space that the target gains in use, if the replaced data is freed. */
+    /** How much the target's used space grows if the replaced data is freed. */
     public long growth() {
         return Math.max(0, sourceBytes - targetBytes);
     }

@@ -12,7 +12,7 @@ import sfo.ops.api.HostException;
 
 /** Finds the other names of changed files without a search. It trusts an answer only if that accounts for every link. */
 final class HardLinks {
-    /** Each lookup runs a command. */
+    /** The number of lookups is limited, because each runs a command. */
     private static final int MAX_LOOKUPS = 200;
 
     private HardLinks() {}

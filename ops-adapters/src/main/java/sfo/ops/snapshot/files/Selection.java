@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 
 /**
- * What to make equal to its source.
+ * The part of a target tree that is to be made equal to its source.
  *
  * @param takenAt no later than the moment that the source shows
  * @param absent present if the source has only some files. It then has an empty file for each path to delete
@@ -31,7 +31,7 @@ public record Selection(
         Set<Path> luns,
         boolean clones,
         Hints hints) {
-    /** Comparing a smaller file is faster than asking the file system. */
+    /** The size below which comparing a file is faster than asking the file system for its changes. */
     private static final long SMALL = 4L << 20;
 
     private static final Duration CLOCK_TICK = Duration.ofMillis(20);
@@ -53,7 +53,10 @@ public record Selection(
                 .orElse(List.of(new Hints.Range(0, wanted.size())));
     }
 
-    /** Changes on both sides of the snapshot can have the same time. zfs-fuse, for one, stores whole seconds. */
+    /**
+     * Whether the file is certainly unchanged since the snapshot. A change time close to the snapshot proves nothing,
+     * because a later change could have the same timestamp: zfs-fuse stores whole seconds.
+     */
     boolean isUnchanged(Inode wanted, Inode found) {
         Duration precision =
                 wanted.changed().get(ChronoField.NANO_OF_SECOND) == 0 ? Duration.ofSeconds(1) : Duration.ZERO;

@@ -103,7 +103,7 @@ public final class SendStreams {
         return adjacent ? 0 : 1;
     }
 
-    /** A pipe does not support skip. */
+    /** Skips bytes by reading them, because a pipe does not support {@code skip}. */
     private static void discard(InputStream stream, long bytes) throws IOException {
         for (long left = bytes; left > 0; ) {
             left -= read(stream, (int) Math.min(left, 1 << 16)).capacity();

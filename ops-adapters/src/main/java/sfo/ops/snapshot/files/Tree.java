@@ -18,7 +18,10 @@ import sfo.ops.api.HostException;
 public record Tree(Path root) {
     public static final Path TOP = Path.of("/");
 
-    /** Only a URI gives access to a path's bytes. Nothing exists below this prefix, so the conversion reads no disk. */
+    /**
+     * A dummy root for converting paths to URIs, which is the only way to get their raw bytes. Nothing exists below it,
+     * so the conversion reads no disk.
+     */
     private static final Tree NOWHERE = new Tree(Path.of("/dev/null"));
 
     public Path at(Path path) {
@@ -47,7 +50,7 @@ public record Tree(Path root) {
         return Optional.empty();
     }
 
-    /** Follows no link. */
+    /** The inode at the path, without following symbolic links. */
     public Inode find(Path path) throws IOException {
         return obstacle(path).isPresent() ? Inode.ABSENT : Inode.of(at(path));
     }

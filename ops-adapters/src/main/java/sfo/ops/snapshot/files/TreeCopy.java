@@ -118,7 +118,7 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
                 target.resize(Math.min(wanted.size(), found.size()));
                 if (!selection.clones() || !target.cloneFrom(source)) {
                     if (!selection.luns().contains(change.path()) && source.dataBytes() < target.dataBytes() / 2) {
-                        // The holes were filled, and not every file system can punch them.
+                        // Truncate the file to restore its holes, because not every file system can punch them.
                         target.resize(0);
                         ranges = List.of(new Hints.Range(0, wanted.size()));
                     }

@@ -14,7 +14,10 @@ public final class DriverRecovery {
 
     private static final long NVME_DEFAULT_MILLIS = 30_000;
 
-    /** For a driver without a timeout, such as virtio-blk. Allows for an abort and a reset of the hypervisor's disk. */
+    /**
+     * The time assumed for a driver without a timeout, such as virtio-blk. Allows for an abort and a reset of the
+     * hypervisor's disk.
+     */
     public static final Duration UNKNOWN = Duration.ofSeconds(90);
 
     private DriverRecovery() {}

@@ -112,7 +112,7 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
                 .isPresent();
     }
 
-    /** Bypasses drbdadm, which allows only 5 s for rewriting the bitmap. */
+    /** Resizes with drbdsetup, because drbdadm allows only 5 s for rewriting the bitmap. */
     private void setSize(Volume volume, long bytes, Call call) throws HostException {
         String minor = String.valueOf(volume.managedDrbd().orElseThrow().minor());
         exec.need(call, "drbdsetup", "resize", minor, "--size=" + (bytes >> 10) + "k", "--assume-clean");

@@ -41,7 +41,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         DRILL,
         IMAGE,
         SYNC,
-        /** Includes DRBD's metadata, and can be written back. */
+        /** A snapshot that includes DRBD's metadata, so that it can be written back to the disk. */
         OLDER
     }
 
@@ -245,8 +245,8 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
     }
 
     /**
-     * udev must not see the file system here, because it has the UUID of the volume. Nothing waits for udev either: the
-     * kernel creates /dev/dm-N itself.
+     * A dmsetup command that bypasses udev, which must not see a second device with the volume's UUID. The kernel
+     * creates /dev/dm-N by itself.
      */
     private static List<String> dmsetup(String... arguments) {
         List<String> argv = new ArrayList<>(List.of("dmsetup", "--noudevrules", "--noudevsync"));
@@ -254,7 +254,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         return argv;
     }
 
-    /** Not every file system supports direct I/O. */
+    /** Attaches a loop device to the store, with direct I/O if its file system supports that. */
     private String attach(Path store, Call call) throws HostException {
         Exec.Output direct = exec.run(call, "losetup", "--find", "--show", "--direct-io=on", store.toString());
         return (direct.ok() ? direct.out() : exec.need(call, "losetup", "--find", "--show", store.toString())).strip();
@@ -281,7 +281,10 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         }
     }
 
-    /** Settles for less where files are limited, as to 16 TiB on ext4. A snapshot that fills its store becomes unusable. */
+    /**
+     * Sets the file's length, or a smaller one if the file system limits it (16 TiB on ext4). A snapshot that fills its
+     * store becomes unusable.
+     */
     private static void extend(RandomAccessFile file, long mebibytes) throws IOException {
         try {
             file.setLength(mebibytes << 20);

@@ -62,7 +62,10 @@ import sfo.protocol.plan.Resource;
 public final class DrbdMirror implements Mirror, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdMirror.class);
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(5);
-    /** The agent repeats {@link #connect} as soon as it returns, which a blocked port would turn into a busy loop. */
+    /**
+     * The pause between key exchanges. The agent repeats {@link #connect} as soon as it returns, so a blocked port
+     * would otherwise cause a busy loop.
+     */
     private static final Duration EXCHANGE_INTERVAL = Duration.ofSeconds(1);
 
     private static final Pattern RESOURCE = Pattern.compile(" name:(\\S+)");
@@ -305,7 +308,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 Map.of("drbdadm", "drbd-utils", "drbdsetup", "drbd-utils", "modprobe", "kmod"), false, "drbd");
     }
 
-    /** A container can see its host's module, but cannot use it. */
+    /** Whether DRBD can be used here. A container sees its host's module, but cannot use it. */
     public static boolean isAvailable() {
         return lacks().isEmpty() && !Files.exists(Path.of("/run/systemd/container"));
     }
@@ -590,7 +593,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** DRBD connects again by itself, and copies what was written meanwhile. */
+    /** Only updates the record. DRBD reconnects by itself, and copies what was written meanwhile. */
     @Override
     public void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException {
         DrbdVolume side = side(group, volume.name());

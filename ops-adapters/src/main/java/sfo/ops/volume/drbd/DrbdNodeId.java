@@ -19,10 +19,10 @@ import sfo.protocol.model.Volume;
 record DrbdNodeId(Exec exec, DrbdVolume side) {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdNodeId.class);
 
-    /** Allows for a disk that has to spin up. */
+    /** The time limit for reading the metadata, which allows for a disk that has to spin up. */
     private static final Duration READ_LIMIT = Duration.ofSeconds(40);
 
-    /** Keeps the ID of a running resource whose disk has failed or is replaced. */
+    /** The file that preserves a running resource's ID when its disk fails or is replaced. */
     private Path file() {
         return side.file.sibling("node-id");
     }
@@ -64,7 +64,7 @@ record DrbdNodeId(Exec exec, DrbdVolume side) {
                 && side.status(volume, call)
                         .filter(now -> now.isPrimary() || now.isConnected())
                         .isEmpty()) {
-            side.older(volume).forget(call); // Its metadata has the former ID.
+            side.older(volume).forget(call); // The older copy's metadata has the former node ID.
             side.writeMetadata(volume, false, call);
             DrbdFiles.write(file(), String.valueOf(1 - primary));
             side.connect(volume, call);

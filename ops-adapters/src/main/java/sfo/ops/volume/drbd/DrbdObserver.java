@@ -66,7 +66,7 @@ record DrbdObserver(DrbdVolume side) {
             side.hangUp(volume, now, call);
         }
         boolean armed = side.hold.follow(volume, now, call);
-        // In this order, the resource file states the kernel's write hold before the connection is adjusted to it.
+        // Runs after hold.follow(), so that the resource file has the kernel's write hold before drbdadm applies it.
         boolean moved = !uninvited && followAddresses(volume, now, call);
         boolean verifies = side.protection.follow(volume, now, call);
         boolean repairs = !verifies
@@ -84,7 +84,10 @@ record DrbdObserver(DrbdVolume side) {
         return !side.verifying && now.isEqual() && !now.isVerifying() && now.outOfSync() > 0;
     }
 
-    /** DRBD 8.4 copies the marked blocks when it reconnects. DRBD 9 would only clear the marks. */
+    /**
+     * Makes DRBD 9 copy the blocks that a verification has marked. Reconnecting does that on DRBD 8.4, but would only
+     * clear the marks on DRBD 9.
+     */
     private void copyDifferences(Volume volume, Call call) {
         try {
             side.adminReplica(volume, call, "invalidate-remote", "--reset-bitmap=no");
@@ -120,7 +123,7 @@ record DrbdObserver(DrbdVolume side) {
         } else if (now.isDetached() && record.role() == Role.SECONDARY && record.sync() == Sync.REPLICATING) {
             side.file.save(record.in(Sync.OUTDATED, RecordStamps.now()));
         } else if (now.isInconsistent() && !now.isPrimary()) {
-            side.detached.clear(); // DRBD's own metadata now records it.
+            side.detached.clear(); // DRBD's own metadata now marks the disk as unusable.
         }
     }
 

@@ -175,7 +175,8 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
                 if (now.get().frozen() && resource.volume().managedDrbd().isPresent()) {
                     side.hold.thawUnused(resource.volume(), now.get(), call);
                 }
-                side.admin(resource.volume(), call, "secondary"); // Its error names any user of the device.
+                // If this fails, drbdadm names what is using the device.
+                side.admin(resource.volume(), call, "secondary");
             }
             if (!stays) {
                 boolean equal = now.filter(DrbdStatus::peerHasEveryWrite).isPresent();

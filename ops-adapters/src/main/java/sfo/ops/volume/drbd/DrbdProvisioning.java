@@ -110,7 +110,10 @@ final class DrbdProvisioning implements DrbdProvider {
         }
     }
 
-    /** DRBD keeps one bit for each 4 KiB in memory that cannot be swapped or reclaimed. */
+    /**
+     * Throws if DRBD's bitmap would take more than half of the memory. It has one bit for each 4 KiB, and cannot be
+     * swapped or reclaimed.
+     */
     static void requireMemory(Volume volume) throws HostException {
         long bitmapMebibytes = volume.bytes() >> 35;
         Matcher total = MEMORY.matcher(DrbdFiles.read(Path.of("/proc/meminfo")).orElse(""));

@@ -363,7 +363,7 @@ final class DrbdVolume {
         }
     }
 
-    /** For commands that read or write the whole bitmap. */
+    /** Extends the call while the disk is transferring data, for commands that read or write the whole bitmap. */
     private Call whileDiskWorks(Volume volume, Call call) throws HostException {
         Path device = disk.device(volume, call);
         return call.whileProgressing(() -> IoCounters.ofDevice(device));

@@ -49,7 +49,10 @@ public final class Mounts {
                 .toList();
     }
 
-    /** Parses only the lines that contain the text, because each device takes further system calls. */
+    /**
+     * The mounts whose line contains the text. Other lines are not parsed, because each device takes further system
+     * calls.
+     */
     static List<Mount> listed(String text) throws HostException {
         List<Mount> mounts = new ArrayList<>();
         try {

@@ -19,7 +19,7 @@ import sfo.protocol.model.Destination;
 
 /** A dataset of an imported ZFS pool with its descendants, or a whole pool with all its datasets. */
 public final class PoolVolume implements SnapshotVolume {
-    /** zfs-fuse has no command that waits for a scrub. */
+    /** A scrub is polled, because zfs-fuse has no command that waits for one. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     private final Exec exec;

@@ -25,7 +25,10 @@ public final class SnapshotMounts {
     /** The name of the view that {@link #confine} mounts. */
     public static final String LIVE = ".live";
 
-    /** Follows the pool's name in the name of a clone that shows a snapshot. zfs-fuse cannot mount a snapshot itself. */
+    /**
+     * The name prefix, below the pool, of a clone that is mounted in place of a snapshot. zfs-fuse cannot mount
+     * snapshots.
+     */
     private static final String CLONE = "/sfo-mount-";
 
     private static final String READ_ONLY = "ro,nosuid,nodev";
@@ -86,7 +89,10 @@ public final class SnapshotMounts {
         return children;
     }
 
-    /** First replays the log of the image, which is not empty if its copy outlasted the freeze. */
+    /**
+     * Mounts an image, after replaying its file system's log. The log has entries if copying the image outlasted the
+     * freeze.
+     */
     public void image(Path file, Volume.FileSystem type, Path point, Call call) throws HostException {
         String options = (type == Volume.FileSystem.XFS ? "nouuid," : "") + READ_ONLY;
         if (LoopDevices.over(Mounts.real(file)).isEmpty()) {
@@ -147,7 +153,7 @@ public final class SnapshotMounts {
         removeStaleClones(dataset, origin -> true, call);
     }
 
-    /** Spares the clones of other snapshots, which another job may be about to mount. */
+    /** Destroys only the stale clones of matching snapshots, because another job may be about to mount the others. */
     public void removeStaleClones(String dataset, Predicate<String> origins, Call call) throws HostException {
         for (String[] row : zfs.table(
                 3,

@@ -87,7 +87,7 @@ record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops,
                 && Stream.of(mount.options().split("[,=:]", -1)).anyMatch(layer -> isOn(volume, Path.of(layer)));
     }
 
-    /** A bound Unix socket holds the mount that its file is on. */
+    /** The Unix sockets that are bound to files on the volume. Each keeps its mount busy. */
     private static Stream<Path> sockets(List<Entry> volume) {
         return OpenFiles.read(Path.of("/proc/net/unix"))
                 .lines()
@@ -97,7 +97,10 @@ record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops,
                 .map(fields -> Path.of("socket:[" + fields[6] + "]"));
     }
 
-    /** Only a loop device with a matching path is queried, because one on another volume may hang. */
+    /**
+     * The loop devices over the volume's files. Only a loop device with a matching path is queried, because one on
+     * another volume may hang.
+     */
     private static List<Path> loops(Exec exec, List<Entry> volume, Call call) throws HostException {
         List<Path> found = new ArrayList<>();
         for (Path block : list("/sys/block", "loop*")) {
@@ -117,7 +120,10 @@ record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops,
         return found;
     }
 
-    /** The files of btrfs report their subvolume's device number, not their mount's. */
+    /**
+     * Whether the file is on a btrfs subvolume of the volume. Such files report their subvolume's device number, not
+     * their mount's.
+     */
     private static boolean isOnSubvolume(Exec exec, List<Entry> volume, Path file, String device, Call call)
             throws HostException {
         return volume.get(0).type().equals("btrfs")

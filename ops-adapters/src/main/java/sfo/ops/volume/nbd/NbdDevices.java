@@ -171,7 +171,8 @@ public final class NbdDevices {
             disconnect(socket, call);
             return false;
         }
-        // A second request: in Linux 6.12, a resize waits for the queued requests, and those wait for the socket.
+        // Resize in a separate request: in Linux 6.12, a resize waits for the queued requests, which need the new
+        // socket.
         ask(
                 RECONFIGURE,
                 new Attributes()
@@ -187,7 +188,7 @@ public final class NbdDevices {
                     .orElseThrow(
                             () -> new IOException(
                                     "the kernel does not report the backend of an NBD device; Linux 5.14 or later is required"));
-            Native.isUsed(device); // A container may be unable to open it.
+            Native.isUsed(device); // Test that the device can be opened, which may fail in a container.
             Path queue = blocks.resolve(String.valueOf(device.getFileName())).resolve("queue");
             Files.writeString(queue.resolve("io_timeout"), String.valueOf(RESEND.toMillis()));
             Files.writeString(queue.resolve("max_sectors_kb"), String.valueOf(REQUEST_KIBIBYTES));

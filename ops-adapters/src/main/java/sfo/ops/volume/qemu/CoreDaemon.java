@@ -98,8 +98,8 @@ final class CoreDaemon {
         file.put("node-name", BACKING);
         file.put("filename", backing.toString());
         file.put("discard", reserved ? "ignore" : "unmap");
-        // Otherwise zeros free their space, on the primary and on the replica. Discards do not pass the mirror of QEMU
-        // 7.2.
+        // Unless the file is reserved, writing zeros frees space on both the primary and the replica. Discards cannot
+        // do that, because the mirror of QEMU 7.2 drops them.
         file.put("detect-zeroes", reserved ? "on" : "unmap");
         file.put("cache", Map.of("direct", direct));
         file.put("aio", direct ? "native" : "threads");
@@ -316,7 +316,7 @@ final class CoreDaemon {
     }
 
     void dropRemote(Call call) throws HostException {
-        drop(ROUND, call); // An agent that was killed may have left it.
+        drop(ROUND, call); // A killed agent may have left this node.
         drop(REMOTE, call);
         for (String link : LINKS) {
             drop(link, call);
@@ -390,7 +390,7 @@ final class CoreDaemon {
      */
     void mark(String bitmap, List<Differences.Range> ranges, long all, Path socket, Exec exec, Call call)
             throws HostException {
-        dropExported(MARKS, call); // A killed agent may have left them.
+        dropExported(MARKS, call); // A killed agent may have left the export and its node.
         try {
             daemon.execute(call, "blockdev-add", Map.of("driver", "null-co", "node-name", MARKS, "size", all));
             daemon.execute(
@@ -461,7 +461,7 @@ final class CoreDaemon {
     static Map<String, Object> qcow2Image(Backing image) throws HostException {
         Map<String, Object> file = rawImage(image);
         file.remove("node-name");
-        // The image ends with the daemon, so writes need not wait for flushes of its metadata.
+        // Skip flushes, because the image is discarded when the daemon exits.
         file.put("cache", Map.of("direct", image.isWrittenDirectly(), "no-flush", true));
         return Map.of("driver", "qcow2", "node-name", IMAGE, "file", file);
     }

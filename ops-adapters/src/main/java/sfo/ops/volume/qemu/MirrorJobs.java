@@ -74,7 +74,7 @@ final class MirrorJobs {
                         "block-job-set-speed",
                         Map.of("device", JOB, "speed", mirroring == Mirroring.COPYING ? limit : 0));
             } catch (Qmp.Refused endedMeanwhile) {
-                // The next probe notices that.
+                // The next probe notices that the job has ended.
             }
         }
     }
@@ -257,7 +257,8 @@ final class MirrorJobs {
                 end(id, true, Call.within(Duration.ofSeconds(5)));
                 throw new HostException("timed out while copying to the replica");
             }
-            // Clients wait for the last round, which is short. An earlier one may take days.
+            // Poll quickly at first, then more slowly. Clients wait for the short last round, but an earlier one may
+            // take days.
             LockSupport.parkNanos(Math.min(SLOWEST_POLL.toNanos(), POLL.toNanos() + (System.nanoTime() - begun) / 100));
         }
     }

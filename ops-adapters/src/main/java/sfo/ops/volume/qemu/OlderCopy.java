@@ -172,6 +172,6 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
         MirrorRecord record = side.needRecord();
         side.save(record.was(record.role(), Sync.OUTDATED, record.since(), record.boot()));
         drop(patient);
-        restore.onProgress(); // The promotion still needs its time.
+        restore.onProgress(); // Extend the deadline for the rest of the promotion.
     }
 }

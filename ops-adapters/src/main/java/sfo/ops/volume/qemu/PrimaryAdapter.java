@@ -155,7 +155,8 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
             side.save((record.role() == Role.PRIMARY ? again(side, record, claim) : promoted(side, record, resource))
                     .of(volume));
             if (record.role() != Role.PRIMARY && side.coreDaemon.hasWorkingUpdate(call)) {
-                side.coreDaemon.end(call); // Nothing uses it at this moment, and it is started again below.
+                // Restart the daemon to load the update. It is unused now, and is started again below.
+                side.coreDaemon.end(call);
             }
             if (equalToReplica) {
                 mirror.startCore(side, volume, call);
@@ -175,7 +176,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         MirrorRecord record = side.needRecord();
         boolean mirrors = record.sync() == Sync.REPLICATING || record.sync() == Sync.BLOCKED;
         if (record.role() != Role.PRIMARY || !(record.ofThisBoot() || side.coreDaemon.running())) {
-            side.vote.release(); // The agent obtains the record before it resumes a group.
+            side.vote.release(); // Safe, because the voters record the replica as outdated before a group resumes.
         } else if (!mirrors || !side.coreDaemon.running()) {
             side.vote.awaitRelease();
         }
@@ -256,8 +257,8 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
                 if (side.front.daemon.running()
                         && new QemuHealth(mirror, side, side.needRecord().volume())
                                 .hasFailed(DiskErrors.Failure.READ, call)) {
-                    // It may still be repeating a read-ahead, and QEMU 10 aborts if it reconnects while the mirror
-                    // ends.
+                    // Stop the FUSE daemon first. It may still be retrying a read-ahead, and QEMU 10 aborts if it
+                    // reconnects while the mirror ends.
                     side.front.abort(call);
                 }
                 Primary.disconnect(side, call);

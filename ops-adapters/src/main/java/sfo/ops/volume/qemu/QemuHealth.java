@@ -185,7 +185,7 @@ final class QemuHealth implements VolumeHealth {
             suspect = Optional.empty();
         }
         if (record.isPresent() && symptom == Symptom.STUCK) {
-            return hang(symptom); // In any role: a promotion that has failed must be reverted too.
+            return hang(symptom); // Applies in any role, because a failed promotion must be reverted too.
         }
         if (record.isEmpty() || (symptom != Symptom.UNUSED && record.get().role() != Role.PRIMARY)) {
             return Optional.empty();

@@ -103,7 +103,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return sides.records();
     }
 
-    /** Empty unless the volume uses the built-in mirror. */
+    /** The volume's record; empty unless it uses the built-in mirror. */
     public Optional<MirrorRecord> record(String group, String volume) throws HostException {
         return Files.exists(records().resolve(group).resolve(volume + ".json"))
                 ? side(group, volume).record()
@@ -176,7 +176,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** A running primary keeps its state, and so does a record of unreplicated writes: peers must still learn of those. */
+    /**
+     * Adds the backing's faults to the state. A running primary and a volume with unreplicated writes keep their state,
+     * because peers must still learn of them.
+     */
     private MirrorState withBacking(MirrorState state, QemuVolume side, Volume volume, Call call) throws HostException {
         if (side.record().isEmpty()) {
             return state;
@@ -186,7 +189,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             return withChanges(state, side, volume, call);
         }
         if (!side.coreDaemon.running()) {
-            side.protection.device.release(call); // The disk may have to be removed or erased.
+            side.protection.device.release(call); // Unlock the disk, so that it can be removed or erased.
         }
         return state.role() == Role.PRIMARY || state.sync() == Sync.SOLO
                 ? state.explainedToo(fault.get())
@@ -203,7 +206,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return side.protection.isChanged() ? BackingFindings.changed(side.needRecord(), described) : described;
     }
 
-    /** Also adopts a daemon that an earlier release has started. */
+    /** Starts any missing protection of the backing, even for a daemon of an earlier release, and reports changes. */
     private void protectBacking(QemuVolume side) throws HostException {
         Optional<Volume> volume = side.record().map(MirrorRecord::volume);
         if (volume.isPresent()) {
@@ -239,7 +242,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return new OlderCopy(exec, side, backing(side.group, volume), keptFolder(side.group, volume));
     }
 
-    /** The probe has emptied the daemon's log, so the next agent would not find these errors. */
+    /**
+     * Stores the pending disk errors. The probe has emptied the daemon's log, so the next agent would not find them
+     * there.
+     */
     private void recordErrors(QemuVolume side) throws HostException {
         if (side.failedRequests.hasPending() && side.record().isPresent()) {
             new QemuHealth(this, side, side.needRecord().volume()).collectErrors(Call.within(ANSWER));
@@ -297,7 +303,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** Counts the daemon's I/O, because the disk below a backing file also works for others. */
+    /** Measures progress by the daemon's I/O, because the disk below a backing file has other users too. */
     @Override
     public Call whileProgressing(String group, Volume volume, Call call) {
         return call.whileProgressing(() -> side(group, volume.name()).coreDaemon.pid().stream()
@@ -361,13 +367,16 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return reasons;
     }
 
-    /** A pool always needs QEMU's FUSE export. Other volumes need it unless the kernel's NBD client serves them. */
+    /**
+     * Reports a missing FUSE export in QEMU. A pool always needs it, and other volumes do unless the kernel's NBD
+     * client serves them.
+     */
     Optional<Lack> fuseLack(boolean pool) {
         return fuse.lack()
                 .filter(lack -> pool || !network.kernelNbd() || !nbdLacks().isEmpty());
     }
 
-    /** While it is set, the backing is neither formatted nor deleted. */
+    /** The marker that keeps the backing from being formatted or deleted. */
     MarkerFile keepMarker(QemuVolume side) {
         return new MarkerFile(
                 records().resolve(side.group).resolve(side.name + ".keep"),

@@ -22,7 +22,10 @@ import sfo.protocol.model.Volume;
  * primary overwrites it, and a separate daemon stores what is written to the copy. Only changed blocks take space.
  */
 public final class ReplicaCopy implements PointInTimeCopy {
-    /** A file on ext4 is limited to between 2 and 16 TiB, depending on its features. */
+    /**
+     * The largest size that is safe for a sparse file. A file on ext4 is limited to between 2 and 16 TiB, depending on
+     * its features.
+     */
     private static final long LARGEST_SPARSE_FILE = 1L << 40;
 
     private final QemuMirror mirror;

@@ -75,7 +75,8 @@ final class SnapshotReplica {
     /** Records that the replica has all writes up to {@code when}. */
     void equal(Role role, Instant when) throws HostException {
         MirrorRecord record = file.need();
-        if (record.sync() != Sync.REPLICATING || when.isBefore(record.since())) { // or the clock was set back
+        // An earlier time means that the clock was set back.
+        if (record.sync() != Sync.REPLICATING || when.isBefore(record.since())) {
             file.save(record.as(role, Sync.REPLICATING, when));
         }
         file.alive(when);
@@ -92,7 +93,7 @@ final class SnapshotReplica {
         try {
             SnapshotStore.Seen seen = volume.look(call);
             missing = seen.missing();
-            // While snapshots are being transferred, the sender and the receiver check this.
+            // Check for foreign storage only while not replicating. Otherwise the sender and the receiver do.
             if (missing.isEmpty() && !isPrimary(record) && record.sync() != Sync.REPLICATING && volume.isTaken(call)) {
                 missing = volume.foreign().text() + ". " + volume.foreign().mend();
             }

@@ -351,7 +351,7 @@ final class Subvolume extends SnapshotStore {
 
     // --- Removal
 
-    /** A subvolume that has nested subvolumes is also saved. */
+    /** Also saves an unchanged subvolume if it has nested subvolumes. */
     @Override
     void leave(String as, Call call) throws HostException {
         if (!exists(call)) {

@@ -46,7 +46,7 @@ final class VersionTransfer {
             throws IOException, HostException {
         Versions versions = volume.versions();
         List<String> here = versions.names(call.get());
-        // The replica must also learn that an operator has destroyed the last one.
+        // Send even an empty list if an operator has destroyed the last version, so that the replica drops it too.
         if (here.isEmpty() && !Files.exists(volume.path().resolve(SnapServices.CHANGED))) {
             return Optional.empty();
         }

@@ -118,7 +118,7 @@ final class ZfsDataset extends SnapshotStore {
                         + " or later; run: zpool upgrade " + pool());
             }
         }
-        // zfs-fuse does not know the property
+        // Ignore a failure, because zfs-fuse does not know this property.
         Exec.Output encryption = zfs.run(call, "zfs", "get", "-H", "-o", "value", "encryption", parent());
         if (encryption.ok() && !Set.of("off", "-").contains(encryption.out().strip())) {
             throw new HostException(
@@ -154,7 +154,7 @@ final class ZfsDataset extends SnapshotStore {
         return options;
     }
 
-    /** Safe, because the owner property protects a foreign dataset. */
+    /** Deletes the dataset. That is safe, because the owner property protects a foreign dataset. */
     @Override
     void unprepare(Call call) throws HostException {
         deleteAll(call);
@@ -414,7 +414,7 @@ final class ZfsDataset extends SnapshotStore {
         zfs.needFree(call, "zfs", "rename", at(name), at(next));
     }
 
-    /** Deferred, because a split-brain copy may be a clone of the snapshot. */
+    /** Uses deferred destruction, because a split-brain copy may be a clone of the snapshot. */
     @Override
     void delete(String name, Call call) throws HostException {
         zfs.needFree(call, "zfs", "destroy", "-d", at(name));

@@ -40,7 +40,7 @@ class FlushCountTest extends ServedDisk {
         sh("echo text >small");
         String puts = IntStream.range(0, 40).mapToObj(n -> "put small " + n).collect(Collectors.joining(";"));
 
-        // One timestamp in 100 looks like a client's, and takes a third commit.
+        // Allow some extra flushes: one timestamp in 100 looks as if a client had set it, which causes a third commit.
         assertThat(flushesOf(() -> smb(puts))).isBetween(40 * 4L, 40 * 4L + 16);
     }
 
@@ -48,7 +48,7 @@ class FlushCountTest extends ServedDisk {
     void pipelinedSmbWritesShareFlushes() throws Exception {
         serve("ext4", ServerSettings.DEFAULT);
         sh("yes | head -c 8M >large");
-        // smbclient would send the file in one write. This makes it 128.
+        // Split the file into 128 writes. By default, smbclient would send it in one.
         sh(
                 "sed -i '/^.global/a smb2 max write = 65536' $0; smbcontrol -s $0 all reload-config",
                 host.servers("a").server(host.group, "smb").file("smb.conf"));
@@ -75,7 +75,7 @@ class FlushCountTest extends ServedDisk {
     @Test
     void anIscsiOverwriteTakesOneFlush() throws Exception {
         serve("ext4", ServerSettings.DEFAULT);
-        // Each write then has a new timestamp.
+        // Slow the flushes down, so that each write gets a new timestamp.
         disk.setFlushTime(SimulatedDisk.SLOW_FLUSH);
         String url = "iscsi://" + ServerHost.ADDRESS + "/" + IscsiTarget.iqn("g1", "vm") + "/1";
         Runnable writes = () ->

@@ -45,7 +45,7 @@ class KernelNfsImportTest extends Sandbox {
     private final ServerHost host =
             new ServerHost(this, "ganesha.nfsd", "rpcbind", "dbus-daemon", "dbus-send", "nfs-cat", "nfs-cp", "setpriv");
 
-    /** The path of the D-Bus socket must be short. */
+    /** Runs below /run, because the path of the D-Bus socket must be short. */
     private final GroupServers servers = new GroupServers(EXEC, Path.of("/run", host.group));
 
     @Test

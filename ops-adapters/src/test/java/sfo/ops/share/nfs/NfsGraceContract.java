@@ -205,7 +205,7 @@ abstract class NfsGraceContract extends Sandbox {
         assertThat(rival.lock("n", "file")).isEqualTo(Nfs41Client.DENIED);
     }
 
-    /** SQLite does this in each transaction. */
+    /** SQLite upgrades its lock in this way in each transaction. */
     @Test
     void aReclaimedNfs3ReadLockCanBecomeAWriteLock() throws Exception {
         assertThat(version3.lockShared("file")).isZero();

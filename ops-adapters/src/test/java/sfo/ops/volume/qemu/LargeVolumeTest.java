@@ -29,7 +29,7 @@ class LargeVolumeTest extends Sandbox {
     private final Volume volume =
             MirrorPair.volume(Volume.FileSystem.XFS).withBytes(BYTES).on(Map.of("a", disks + "/a", "b", disks + "/b"));
 
-    /** The empty files are equal, which saves the first sync. */
+    /** Starts the mirror without a first sync, because both backing files are empty. */
     @BeforeEach
     void mirror() throws HostException {
         sh("mount --mkdir -t tmpfs -o size=256M disks $0", disks);
