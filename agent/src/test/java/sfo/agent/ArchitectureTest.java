@@ -36,7 +36,10 @@ class ArchitectureTest {
     private static final String RULES = "sfo.agent.rules..";
     private static final int MAX_FILES_PER_PACKAGE = 28;
 
-    /** The released interface {@code Host} returns a {@link Mirror}, so neither can move. */
+    /**
+     * One cycle is allowed: the released interface {@code Host} returns a {@code Mirror}, so neither can move to
+     * another package.
+     */
     @ArchTest
     static final ArchRule packagesHaveNoCycles = slices().matching("sfo.(**)")
             .should()

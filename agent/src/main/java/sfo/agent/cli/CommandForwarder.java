@@ -174,7 +174,7 @@ public final class CommandForwarder {
             }
             byte[] content = Files.readAllBytes(path);
             if (arguments.get(0).equals("apply") && mentions.size() == arguments.size()) {
-                // Without the zero bytes of UTF-16, an ASCII path reads the same in both encodings.
+                // Strip zero bytes, so that an ASCII path is also found in a UTF-16 file.
                 mentions.add(new String(content, StandardCharsets.UTF_8).replace("\0", ""));
             }
             return new ForwardedCommand.Reply(

@@ -251,7 +251,10 @@ final class RestoreCommand extends Subcommand {
         return ApplyCommand.runFor(this, arguments);
     }
 
-    /** These depend on the new appliances' units, voters and fence devices, so a refusal does not fail the restore. */
+    /**
+     * Restores the settings that depend on the new appliances' units, voters and fence devices. A refused setting does
+     * not fail the restore.
+     */
     private void restoreSettings(GroupDefinition copied) {
         GroupDefinition now = known(group);
         copied.units().stream()
@@ -282,7 +285,10 @@ final class RestoreCommand extends Subcommand {
         }
     }
 
-    /** The rsync copies that the restored group keeps up to date. At another address, the original may still be running. */
+    /**
+     * The rsync copies that the restored group keeps up to date. There are none if the group has a new address, because
+     * the original may still be running and updating them.
+     */
     private List<SiteCopies.Copy> takenOver(Source source, GroupDefinition planned) {
         boolean replacesOriginal = !disableJobs
                 && source.complete()

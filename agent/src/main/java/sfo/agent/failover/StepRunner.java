@@ -35,7 +35,10 @@ import sfo.protocol.plan.Step;
 public final class StepRunner implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(StepRunner.class);
 
-    /** Steps and liveness probes mostly wait, and a group runs three at once. Lease renewals queue behind them. */
+    /**
+     * The number of threads. It is high because lease renewals share them with steps and liveness probes, which mostly
+     * wait, and of which each group runs three at once.
+     */
     private static final int THREADS = 32;
 
     private static final int WAITING_THREADS = 16;
@@ -346,10 +349,12 @@ public final class StepRunner implements AutoCloseable {
         return Call.of(tag(saga, step), Duration.ofMillis(step.limitMillis()));
     }
 
-    /** The call for changing a resource. A step on a volume has time for as long as it makes progress. */
+    /**
+     * The call for changing a resource. The deadline of a step on a volume is extended while the step makes progress.
+     */
     private Call working(String saga, Step step) {
         Call call = call(saga, step);
-        // A mount watches its own device. The disk below may also be busy with a resync.
+        // A mount step measures progress on its own device, because I/O on the backing disk may come from a resync.
         return step.resource() instanceof Resource.OfVolume storage && !(storage instanceof Resource.MountedVolume)
                 ? host.mirror().whileProgressing(step.resource().group(), storage.volume(), call)
                 : call;

@@ -180,7 +180,7 @@ final class EffectRunner {
                 .blocking(() -> around.host().fences().switchOff(a.appliance()))
                 .whenComplete((found, error) -> {
                     String detail = error == null ? found.detail() : message(error);
-                    // A failover that went ahead on its lease ignores the result.
+                    // Log the result here, because a failover that has proceeded after the lease expired ignores it.
                     log.info("The fence device of {} reported: {}", a.appliance(), detail);
                     comesIn.accept(
                             new Input.Fenced(a.requestId(), a.appliance(), error == null && found.off(), detail));
@@ -292,7 +292,8 @@ final class EffectRunner {
         around.runner().blocking(() -> around.host().connections(me.group())).whenComplete((found, error) -> {
             if (error == null) {
                 comesIn.accept(new Input.Connected(found));
-            } else if (!(error instanceof RejectedExecutionException)) { // The agent may have stopped meanwhile.
+                // A rejected task only means that the agent has stopped, so it is not logged.
+            } else if (!(error instanceof RejectedExecutionException)) {
                 log.warn("failed to list the client connections of group {}: {}", me.group(), message(error));
             }
         });

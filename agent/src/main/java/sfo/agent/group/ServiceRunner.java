@@ -33,7 +33,9 @@ final class ServiceRunner {
     private static final Logger log = LoggerFactory.getLogger(Services.class);
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration RUN_TIMEOUT = Duration.ofHours(24);
-    /** One LUN can take days on a slow link. rsync ends by itself when the link stalls. */
+    /**
+     * Effectively unlimited, because one LUN can take days on a slow link. rsync exits by itself if the link stalls.
+     */
     private static final Duration RSYNC_TIMEOUT = Duration.ofDays(30);
     /** The number of files to move in one batch, whose names are held in memory. */
     private static final int BATCH = 2000;
@@ -179,7 +181,7 @@ final class ServiceRunner {
             return snapAndExpire(group, service, at);
         } catch (ServiceRuns.ViewInUse busy) {
             host.awaitSync(group, service, Call.within(RSYNC_TIMEOUT));
-            // The name must give the time of the data, not that of the schedule.
+            // Name the snapshot after the current time, because the scheduled time has passed during the wait.
             return snapAndExpire(group, service, clock.instant());
         }
     }

@@ -262,7 +262,9 @@ public final class Services extends AbstractBehavior<Services.Command> {
                 .thenAccept(end -> self.tell(new Ended(key, k.service(), end.history(), end.taken())));
     }
 
-    /** The history of a service that was just created or taken over may not have been read yet. */
+    /**
+     * Runs the service, after reading its history if necessary, as for a service that was just created or taken over.
+     */
     private Behavior<Command> loadAndRun(RunNow c) {
         Key key = new Key(c.group(), c.name());
         Known unread = known.get(key);

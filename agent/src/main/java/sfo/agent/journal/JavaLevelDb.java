@@ -46,7 +46,10 @@ final class JavaLevelDb implements DBFactory {
         }
     }
 
-    /** The port would skip a damaged record, and would keep its lock after failing to find the manifest. */
+    /**
+     * Checks the logs and the manifest before opening. The Java port would silently skip a damaged record, and would
+     * keep its lock if the manifest is missing.
+     */
     private static void verify(Path directory) throws IOException {
         DbLock lock = new DbLock(directory.resolve("LOCK").toFile());
         try (DirectoryStream<Path> logs = Files.newDirectoryStream(directory, "*.log")) {
@@ -85,7 +88,7 @@ final class JavaLevelDb implements DBFactory {
             this.directory = directory.toPath();
         }
 
-        /** Any write may start a new log file, and the port never flushes the directory. */
+        /** Also flushes the directory, which the Java port never does, although any write may start a new log file. */
         @Override
         public Snapshot writeInternal(WriteBatchImpl updates, WriteOptions options) {
             Snapshot snapshot = super.writeInternal(updates, options);
@@ -99,7 +102,7 @@ final class JavaLevelDb implements DBFactory {
             return snapshot;
         }
 
-        /** The journal's keys begin with a positive integer, so they all sort before 0xff. */
+        /** Uses 0xff for an open end. The journal's keys begin with a positive integer, so they all sort before it. */
         @Override
         public void compactRange(byte @Nullable [] begin, byte @Nullable [] end) {
             Slice first = new Slice(begin == null ? new byte[0] : begin);

@@ -45,7 +45,7 @@ public final class Journal {
     /** Follows a witness's name in the OWNER file. */
     private static final String ONLY_VOTES = " only votes";
 
-    /** Names the safety copy until a repair has succeeded. */
+    /** The marker file that holds the safety copy's name until a repair has succeeded. */
     private static final String REPAIRING = "REPAIRING";
 
     private final DBFactory library;
@@ -165,7 +165,7 @@ public final class Journal {
         }
     }
 
-    /** LevelDB reports the kind of error only in its message. */
+    /** Whether the error means that the journal is damaged. LevelDB reports the kind of error only in its message. */
     private static boolean damaged(Exception e) {
         String message = String.valueOf(e.getMessage());
         return message.contains("Corruption") || message.contains("No such file");
@@ -243,7 +243,10 @@ public final class Journal {
         }
     }
 
-    /** Reuses the copy of an unsuccessful repair, because systemd restarts the agent every second. */
+    /**
+     * Copies the damaged journal before a repair. After a failed repair, the earlier copy is reused, because systemd
+     * restarts the agent every second.
+     */
     private Path safetyCopy(Exception found, Instant now) throws IOException {
         Path marker = folder.resolve(REPAIRING);
         if (Files.exists(marker)) {

@@ -41,7 +41,7 @@ final class JournalLog {
 
     private JournalLog() {}
 
-    /** Replaces each record. A manifest has the same format as a log. */
+    /** Applies a change to each record of an intact log. Also works on a manifest, which has the same format. */
     static void rewriteIfIntact(Path log, UnaryOperator<byte[]> change) throws IOException {
         List<byte[]> records = new ArrayList<>();
         if (read(Files.readAllBytes(log), records)) {

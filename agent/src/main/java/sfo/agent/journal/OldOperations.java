@@ -16,7 +16,7 @@ import sfo.protocol.events.GroupEvent;
 
 /** Removes the sagas that have dropped out of a group's {@link GroupState#history}. Each saga is removed atomically. */
 final class OldOperations {
-    /** The journal stores nothing meanwhile, so a backlog is removed over several runs. */
+    /** The most sagas to remove in one run, because a run blocks all writes to the journal. */
     private static final int MOST_PER_RUN = 20;
 
     /** The sagas that this agent need not look up again. */

@@ -23,7 +23,10 @@ final class TableSizes {
         Files.write(Files.createDirectories(journal).resolve(MARKER), new byte[0]);
     }
 
-    /** Does nothing unless the journal is marked. The manifest is replaced atomically, and a repetition is harmless. */
+    /**
+     * Corrects the recorded table sizes, if the journal has the marker file. The manifest is replaced atomically, and a
+     * repetition is harmless.
+     */
     static void correct(Path journal) throws IOException {
         if (!Files.exists(journal.resolve(MARKER))) {
             return;

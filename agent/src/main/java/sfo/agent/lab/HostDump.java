@@ -90,7 +90,10 @@ public final class HostDump {
         return mount.startsWith("/tmp/") || mount.startsWith(System.getProperty("java.io.tmpdir") + "/");
     }
 
-    /** ps 4.0.2 reports an age of 4123168608 seconds for a process that started less than 10 ms ago. */
+    /**
+     * A process and its age. Huge ages are ignored, because ps 4.0.2 reports 4123168608 seconds for a process that
+     * started less than 10 ms ago.
+     */
     private record Running(int parent, long seconds, String name) {
         boolean lasts() {
             return seconds >= 5 && seconds <= Integer.MAX_VALUE;

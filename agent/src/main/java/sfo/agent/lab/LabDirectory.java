@@ -24,7 +24,10 @@ public final class LabDirectory implements AutoCloseable {
     private static final String OWNER = "owner";
     private static final String PROCESSES = "processes";
 
-    /** Leaves room for a control socket, whose path may have only about 100 bytes. The default of macOS is longer. */
+    /**
+     * The maximum length of the parent directory's path, because a control socket's path is limited to about 100 bytes.
+     * The default temporary directory of macOS is too long.
+     */
     private static final int LONGEST_PARENT = 50;
 
     private final Path path;

@@ -159,7 +159,7 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
         Long asked = toDown.remove(member.uniqueAddress());
         // Ignore an old request: the member must have returned in between.
         boolean failedOver = asked != null && System.nanoTime() - asked < UNREACHABLE_WITHIN.toNanos();
-        // A renumbered appliance never returns at its former address, and that member would keep all others from
+        // Also remove a member at an appliance's former address. It never returns, and would keep all others from
         // joining.
         boolean formerAddress = !names.containsKey(member.address().toString());
         if (failedOver || formerAddress) {

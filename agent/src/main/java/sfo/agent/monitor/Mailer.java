@@ -72,7 +72,10 @@ record Mailer(Monitoring.Mail settings, String user, String password) implements
         }
     }
 
-    /** Servers may reject a name without a domain, but accept an address literal (RFC 5321, section 4.1.3). */
+    /**
+     * The name with which to greet the mail server. Servers may reject a name without a domain, but accept an address
+     * literal (RFC 5321, section 4.1.3).
+     */
     private String greeting(String appliance) throws IOException {
         if (appliance.contains(".")) {
             return appliance;
@@ -80,7 +83,7 @@ record Mailer(Monitoring.Mail settings, String user, String password) implements
         // Connecting a datagram socket selects the source address and sends nothing.
         try (DatagramSocket route = new DatagramSocket()) {
             route.connect(new InetSocketAddress(InetAddress.getByName(settings.server()), settings.port()));
-            // The copy has no IPv6 scope.
+            // Rebuild the address from its bytes to drop any IPv6 scope.
             String address = InetAddress.getByAddress(route.getLocalAddress().getAddress())
                     .getHostAddress();
             return "[" + (address.contains(":") ? "IPv6:" : "") + address + "]";

@@ -23,7 +23,7 @@ public interface ServiceOperations {
     /** Lets the service write to a destination that holds another volume's data. */
     CompletionStage<Answer> adoptDestination(String group, String name, boolean acceptLoss, Requests.Operator by);
 
-    /** Changes the options of a sync that are present. */
+    /** Changes a sync service's options. An empty argument leaves its option unchanged. */
     CompletionStage<Answer> setCopyOptions(
             String group, String name, Optional<Integer> keepDeleted, Optional<Boolean> secrets, Requests.Operator by);
 }

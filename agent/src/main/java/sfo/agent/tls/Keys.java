@@ -221,7 +221,7 @@ public final class Keys {
                 authority.certificate().getPublicKey());
         for (ASN1ObjectIdentifier oid :
                 previous.hasExtensions() ? previous.getExtensions().getExtensionOIDs() : new ASN1ObjectIdentifier[0]) {
-            // The authority key identifier may name the previous serial number.
+            // Omit the authority key identifier, which may name the previous serial number.
             if (!Extension.authorityKeyIdentifier.equals(oid)) {
                 builder.addExtension(previous.getExtension(oid));
             }
@@ -274,7 +274,10 @@ public final class Keys {
         return sign(builder, authority.key());
     }
 
-    /** Strict verifiers, such as Python 3.13, require the key identifiers. A CA from before 0.3.0 gets its own when it is extended. */
+    /**
+     * Begins a certificate with key identifiers, which strict verifiers such as Python 3.13 require. A CA from before
+     * 0.3.0 gets its own identifier when its validity is extended.
+     */
     private static X509v3CertificateBuilder issuedBy(
             X509Certificate authority, X500Name subject, PublicKey key, long days)
             throws CertIOException, GeneralSecurityException {

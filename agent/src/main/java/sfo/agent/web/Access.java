@@ -25,7 +25,10 @@ record Access(List<String> names) {
                         || names.contains(host.group(1)));
     }
 
-    /** Whether a browser says that the request comes from this server's own page. Other clients say nothing. */
+    /**
+     * Whether the request comes from this server's own page. Also true for clients other than browsers, which send
+     * neither header.
+     */
     static boolean isSameOrigin(Headers request) {
         String origin = request.getFirst("Origin");
         String site = request.getFirst("Sec-Fetch-Site");

@@ -23,7 +23,10 @@ final class Logins {
         LIMITED
     }
 
-    /** A page that polls with one outdated token is not guessing, so only distinct tokens count. */
+    /**
+     * A client's wrong tokens. Only distinct ones count, because a page that polls with one outdated token is not
+     * guessing.
+     */
     private record Failures(long since, Set<String> hashes) {}
 
     private final LongSupplier nanos;

@@ -131,7 +131,10 @@ final class Metrics {
                 && group.reasons().stream().noneMatch(OUTAGES);
     }
 
-    /** The active appliance has findings too, but it cannot know whether a standby would refuse a failover. */
+    /**
+     * Records the findings and, on a standby, the readiness. The active appliance cannot know whether a standby would
+     * refuse a failover.
+     */
     private void readiness(Views.GroupView group, Views.CheckView check) {
         if (role(group).equals("standby")) {
             samples.flag(Metric.FAILOVER_READY, check.ready(), check.group());

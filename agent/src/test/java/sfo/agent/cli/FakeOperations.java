@@ -353,7 +353,7 @@ public final class FakeOperations
     @Override
     public CompletionStage<Answer> createVolumes(
             Requests.NewVolumes volumes, Requests.Operator by, Consumer<Progress> listener) {
-        // Record a plain request for one volume as that volume.
+        // If the request has no special options, record only its volume.
         boolean whole = volumes.pattern().isPresent() || volumes.keepData() || volumes.dryRun();
         return act(whole ? volumes : volumes.volumes().get(0), by, listener);
     }

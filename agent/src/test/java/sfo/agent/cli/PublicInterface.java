@@ -32,7 +32,7 @@ import sfo.protocol.peer.PeerMessage;
  * it against a release, and {@link ReleasedInterfaceTest} against the current build.
  */
 public final class PublicInterface {
-    /** The first release has no such list. */
+    /** The name of the list of documented names, which the first release lacks. */
     static final String DOCUMENTED_NAMES = "documented-names";
 
     private static final Pattern CODE_SPAN = Pattern.compile("`([^`]+)`");

@@ -30,7 +30,10 @@ import sfo.config.load.Settings;
 import sfo.protocol.json.Json;
 import sfo.protocol.peer.RemoteCommand;
 
-/** Appliance a asks four peers over TLS on the loopback interface: b answers, down refuses, hung and old do not. */
+/**
+ * Appliance a queries four peers over TLS on loopback: "b" answers, "down" refuses the connection, and "hung" and "old"
+ * do not answer.
+ */
 @Timeout(90)
 class SwitchGroupTest {
     private static final String HOST = "127.0.0.1";

@@ -79,7 +79,10 @@ public final class NewSite {
 
     private final List<String> unplaced = new ArrayList<>();
 
-    /** The options that {@link #file} lacked. The name of a former device or pool may be another's now. */
+    /**
+     * The backing options that {@link #file} needed but was not given. The original device and pool names are not
+     * reused, because they may now refer to other storage.
+     */
     public List<String> missingBackings() {
         return List.copyOf(unplaced);
     }

@@ -36,7 +36,8 @@ record ServicePlanner(ApplyPlan plan) {
         String path = Values.text(object, "path");
         String to = Values.text(object, "to");
         boolean deletes = Values.flag(object, "delete").orElse(false);
-        // These keep their values if they are omitted, because the defaults depend on the age of the service.
+        // Omitted copy options keep their current values, because their defaults depend on the release that created the
+        // service.
         Optional<AutoService> same = existing.filter(
                 service -> service.destination().equals(to) && kind.equals(Optional.of(service.kind())));
         Optional<Integer> keepDeleted =

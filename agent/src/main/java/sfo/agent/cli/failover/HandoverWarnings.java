@@ -15,7 +15,10 @@ final class HandoverWarnings {
 
     private HandoverWarnings() {}
 
-    /** Asks only at a terminal, because scripts run these commands without {@code -y}. */
+    /**
+     * Shows the warnings and runs the handover. It asks for confirmation only at a terminal, because scripts run these
+     * commands without {@code -y}.
+     */
     static Answer before(Subcommand command, List<String> groups, boolean dryRun, Supplier<Answer> handover) {
         Session session = command.session();
         List<Reason> costs = groups.stream()

@@ -302,7 +302,7 @@ final class AutoCommands extends CommandGroup {
                     copy.secrets());
             AutoRules.with(definition, service);
             Answer answer = create(definition, service.withNewDefaults());
-            // An older agent cannot store the new defaults, which must not make the command fail.
+            // If an older agent cannot store the new defaults, create the service without them.
             return answer.exit() == ExitCode.REFUSED
                             && answer.reasons().stream().anyMatch(ReasonCode.UPGRADE_NEEDED::isOf)
                     ? create(definition, service)

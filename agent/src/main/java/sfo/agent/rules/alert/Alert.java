@@ -23,7 +23,7 @@ public record Alert(Kind kind, String subject, Severity severity, String summary
         VOLUME_FULL(0),
         BACKUP_STALE(60),
         SERVICE_FAILED(0),
-        /** The delay spans a second observation, by which a short run has caught up after an outage. */
+        /** Delayed until a second observation, so that a short run can catch up after an outage without an alert. */
         SERVICE_OVERDUE(40),
         DRILL_FAILED(0),
         AUTO_FAILOVER_STOPPED(0),

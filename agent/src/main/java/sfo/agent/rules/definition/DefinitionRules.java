@@ -295,7 +295,7 @@ public final class DefinitionRules {
                     "an appliance that is not a witness; first run: sfo group set " + d.name() + " --no-witness " + in);
         }
         needKnownParts(d, c);
-        // Another appliance's device name may denote any disk here.
+        // Require explicit devices, because another appliance's device name may refer to any disk on the new member.
         String missing = backingOptions(d, c);
         if (!missing.isEmpty()) {
             throw new Invalid("member", in, "a block device on " + in + " for each DRBD volume; add:" + missing);

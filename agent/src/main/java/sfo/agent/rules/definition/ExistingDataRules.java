@@ -50,7 +50,10 @@ public final class ExistingDataRules {
                 : Optional.empty();
     }
 
-    /** A disk that both appliances can reach, such as a LUN, has the same content on both. */
+    /**
+     * Refuses a replica disk with the same content as the disk to keep, because both may be one shared disk, such as a
+     * LUN.
+     */
     public static Optional<Reason> sameDisk(String peer, String backing, List<Long> kept, List<Long> replica) {
         return kept.equals(replica)
                 ? blocks(

@@ -66,7 +66,10 @@ final class ImportWarnings {
         return options;
     }
 
-    /** Ganesha checks an NFSv4 client against every export on the way to the one that it mounts. */
+    /**
+     * Whether the outer export may block clients of the inner one. Ganesha checks an NFSv4 client against every export
+     * on the path that it mounts.
+     */
     private static boolean hides(Import.Found outer, Import.Found inner) {
         boolean admitsAll = outer.clients().isEmpty()
                 || outer.clients().contains("*")

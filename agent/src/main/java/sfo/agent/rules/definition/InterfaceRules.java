@@ -65,7 +65,7 @@ public final class InterfaceRules {
         GroupDefinition changed = group.withInterfaces(group.interfaces().stream()
                 .map(slot -> slot.equals(was) ? is : slot)
                 .toList());
-        // The kernel's iSCSI server still needs an IPv4 address.
+        // Validate the kernel's iSCSI server again, because it needs an IPv4 address.
         return changed.byKernel().contains(KernelServer.ISCSI)
                 ? DefinitionRules.byKernel(changed, KernelServer.ISCSI, true)
                 : changed;

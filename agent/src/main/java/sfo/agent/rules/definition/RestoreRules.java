@@ -45,7 +45,10 @@ public final class RestoreRules {
                 .withServices(backup.services());
     }
 
-    /** NFS handles contain the export ID: a share that exists keeps its ID, and a restored export gets a new one. */
+    /**
+     * Assigns the restored shares' IDs. NFS handles contain the export ID, so an existing share keeps its ID and a
+     * restored export gets a new one.
+     */
     private static List<Share> renumbered(GroupDefinition now, List<Share> restored) {
         Map<String, Integer> ids = now.shares().stream().collect(Collectors.toMap(RestoreRules::identity, Share::id));
         Set<Integer> used = Set.copyOf(ids.values());

@@ -127,7 +127,10 @@ public final class Timetable {
         return new Turn(List.copyOf(start), look);
     }
 
-    /** A snapshot does not wait for a sync, which can take days and reads only its own snapshot. */
+    /**
+     * Whether the service must wait for the running one. A snapshot does not wait for a sync, which can take days and
+     * reads only its own snapshot.
+     */
     public static boolean waitsFor(AutoService service, AutoService running) {
         return service.kind() != AutoService.Kind.SNAP || running.kind() != AutoService.Kind.SYNC;
     }

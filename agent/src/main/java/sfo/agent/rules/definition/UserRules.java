@@ -129,7 +129,10 @@ public final class UserRules {
         return highest + 1;
     }
 
-    /** Samba ignores the case of user names. */
+    /**
+     * Throws if the group has no volume for passwords, or already has the user. Like Samba, it ignores the case of
+     * names.
+     */
     private static void needUnused(GroupDefinition group, String name) {
         if (group.volumes().isEmpty()) {
             throw new Invalid(

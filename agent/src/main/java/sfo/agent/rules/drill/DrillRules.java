@@ -100,7 +100,8 @@ public final class DrillRules {
      */
     public static Plan plan(
             GroupDefinition group, String name, String self, Claim claim, UnaryOperator<String> mountPoints) {
-        // The kernel's servers exist only once on a host, and a domain controller cannot be reached.
+        // Leave out the kernel's servers, which exist only once on a host, and the domain, whose controller a drill
+        // cannot reach.
         GroupDefinition isolated = new GroupDefinition(
                         name,
                         group.version(),

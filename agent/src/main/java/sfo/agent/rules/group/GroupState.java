@@ -67,7 +67,10 @@ public record GroupState(
         ReplicaRecord replicas,
         boolean replicasSettled,
         boolean destroyed) {
-    /** Begins the stored reason of a claim that was received in a handover. Released journals contain it. */
+    /**
+     * The prefix of the stored reason for a claim that was received in a handover. Do not change it: released journals
+     * contain it.
+     */
     public static final String HANDOVER_PERMITTED = "handover permitted by ";
 
     /** The number of operations whose sagas stay in the journal. */

@@ -55,7 +55,7 @@ public final class SurveyRules {
                                 reasons.add(own ? reason : SpareRules.weighed(group, survey.appliance(), reason)));
             } else {
                 survey.findings().forEach(reason -> reasons.add(notBlocking(reason)));
-                // A spare NIC that is in use may have left the host.
+                // Check only shared NICs, because a spare NIC in use may have moved into the group's namespace.
                 List<FailoverInterface> shared = group.interfaces().stream()
                         .filter(slot -> Stream.ofNullable(slot.nics().get(survey.appliance()))
                                 .anyMatch(nic -> nic.use() == Nic.Use.SHARED))

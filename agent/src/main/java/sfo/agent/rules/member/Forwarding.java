@@ -64,7 +64,7 @@ final class Forwarding {
         }
     }
 
-    /** The operator who moves a group to this appliance sees the steps that start it here. */
+    /** Shows this saga's steps to the operator whose forwarded move brings the group here. */
     void follow(String saga) {
         operation.stage(Forwarded.class).ifPresent(state -> operation.enter(state, saga));
     }

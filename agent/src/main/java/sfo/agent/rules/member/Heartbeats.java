@@ -136,7 +136,8 @@ final class Heartbeats {
         DecisionContext context = m.context;
         Claim claim = hello.claim();
         if (context.isActive()
-                && context.otherVoters().contains(hello.from()) // Other appliances may have a group with this name.
+                // An unrelated appliance may have a group of the same name.
+                && context.otherVoters().contains(hello.from())
                 && claim.outranks(context.claim())
                 && claim.appliance().equals(hello.from())
                 // The outcome of a handover is taken only from the receiver's messages.

@@ -165,7 +165,7 @@ public final class MemberRules {
 
     /** Checks whether the current operation's wait has ended or timed out. */
     private static void pollOperation(Machines m) {
-        m.vote.poll(); // A handover that starts now should find its receiver recorded as current.
+        m.vote.poll(); // First, so that a handover that starts now finds its receiver recorded as current.
         m.change.poll();
         m.resume.poll();
         m.failover.poll();

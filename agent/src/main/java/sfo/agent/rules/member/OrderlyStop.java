@@ -30,7 +30,7 @@ record OrderlyStop(
     // The appliance that stops
 
     void onRequested() {
-        // An extension delays a failover, so it is only for an appliance that can go on serving.
+        // Extend the lease only if this appliance can keep serving, because an extension delays a failover.
         if (context.now().stopping() == Stopping.AGENT && health.failedVolumes().isEmpty()) {
             lease.requestExtension();
         } else if (announcesShutdown()) {

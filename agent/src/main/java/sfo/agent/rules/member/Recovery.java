@@ -41,7 +41,8 @@ final class Recovery {
         if (!context.ownsClaim() && !context.claim().isNone()) {
             m.lease.onActiveHeard(active); // The previous agent may have renewed its lease a moment ago.
         }
-        m.liveness.expectHeartbeat(active); // The active appliance may fail before its first heartbeat arrives.
+        // Start the timer now, in case the active appliance fails before its first heartbeat.
+        m.liveness.expectHeartbeat(active);
     }
 
     /** Only an operation whose saga reached the journal, or that runs on another appliance, can continue. */
@@ -79,7 +80,10 @@ final class Recovery {
         }
     }
 
-    /** A stored saga continues in the next actor system, but its operator cannot be answered from there. */
+    /**
+     * Answers the operator when the actor system stops. A stored saga continues in the next one, but cannot reply from
+     * there.
+     */
     static void onStopped(Machines m) {
         m.operation.finish(Answer.of(
                 ExitCode.NEEDS_ATTENTION,

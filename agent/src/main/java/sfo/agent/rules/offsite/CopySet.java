@@ -54,7 +54,7 @@ public record CopySet(List<CopyManifest> copies) {
         return hasSecretsOf(original().volumes().get(0).name());
     }
 
-    /** The original without what no copy has. */
+    /** The original definition, without the parts that no copy contains. */
     public GroupDefinition restorable() {
         GroupDefinition group = original();
         return group.withVolumes(group.volumes().stream()
@@ -74,7 +74,7 @@ public record CopySet(List<CopyManifest> copies) {
                 .withDomain(group.domain().filter(domain -> hasPasswords()));
     }
 
-    /** A LUN may have grown since its volume was copied. */
+    /** The LUN's definition at the time that its volume was copied. It may have grown since. */
     private Lun asCopied(Lun lun) {
         return copies.stream()
                 .filter(copy -> copy.hasLun(lun))

@@ -41,7 +41,7 @@ public final class FailoverOutlook {
                 .toList();
         String check = (group.servedHere() ? "on " + String.join(" or ", standbys) + ", " : "") + "run: sfo check "
                 + group.definition().name();
-        // If the active appliance has failed, the check names the command that takes over nevertheless.
+        // Point to sfo check: if the active appliance has failed, it names the command that takes over anyway.
         String details = group.servedHere() ? "" : "; " + check;
         if (!active.equals(self) && group.definition().isSpare(self)) {
             return "not to this spare"

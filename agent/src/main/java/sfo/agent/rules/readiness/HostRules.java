@@ -54,7 +54,7 @@ public final class HostRules {
                 : Optional.empty();
     }
 
-    /** Gives each finding of a missing NIC the command that names its likely successor. */
+    /** Adds to each finding about a missing NIC the command that switches to its likely replacement. */
     public static List<Reason> withReplacements(
             List<Reason> reasons, GroupDefinition group, String appliance, List<NicView> nics) {
         return reasons.stream()
@@ -84,7 +84,7 @@ public final class HostRules {
         return "to use " + next.device() + " instead, run: " + next.command(group.name(), slot.slot(), appliance);
     }
 
-    /** A bond can itself be a port of a bridge. */
+    /** The topmost device above this one. There can be several levels, as when a bond is a port of a bridge. */
     private static String topmost(String device, List<NicView> nics) {
         return nics.stream()
                 .filter(nic -> nic.device().equals(device) && !nic.portOf().isEmpty())
@@ -101,7 +101,10 @@ public final class HostRules {
                         slot.addresses().stream().anyMatch(address -> own.contains(address) || address.contains(own)));
     }
 
-    /** Linux cannot put macvlans and ipvlans on one NIC, so the second of two such interfaces would fail to start. */
+    /**
+     * Reports NICs that would carry both kinds of interface. Linux cannot put macvlans and ipvlans on one NIC, so the
+     * second of two such interfaces would fail to start.
+     */
     public static List<Reason> mixedKinds(GroupDefinition group, List<GroupDefinition> known, String appliance) {
         List<GroupDefinition> all = Stream.concat(
                         Stream.of(group),

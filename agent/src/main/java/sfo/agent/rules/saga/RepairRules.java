@@ -97,7 +97,7 @@ public final class RepairRules {
                 affected.add(step.id());
                 start.add(step);
             } else if (step.resource() instanceof Resource.FreeAddress && !start.isEmpty()) {
-                start.add(step); // Another appliance may take over while the address is down.
+                start.add(step); // Check the address again, because another appliance may take over while it is down.
             }
         }
         List<Step> stop = new ArrayList<>(

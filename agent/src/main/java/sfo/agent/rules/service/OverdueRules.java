@@ -51,7 +51,10 @@ public final class OverdueRules {
                 watched ? deadline(service, success, now) : Optional.empty());
     }
 
-    /** The first run due after the last success gets half an interval, plus twice the duration of that success. */
+    /**
+     * When the service becomes overdue: the first due time after its last success, plus half an interval, plus twice
+     * the duration of that success.
+     */
     private static Optional<Instant> deadline(AutoService service, Optional<ServiceRun> success, Instant now) {
         String zone = knownZone(service);
         Duration took = success.flatMap(run -> run.ended().map(end -> Duration.between(run.started(), end)))
@@ -65,7 +68,9 @@ public final class OverdueRules {
                         .plus(took.multipliedBy(2)));
     }
 
-    /** A service whose time zone is unknown here never runs, and must still become overdue. */
+    /**
+     * The service's time zone, or UTC if it is unknown here. Such a service never runs, but must still become overdue.
+     */
     static String knownZone(AutoService service) {
         try {
             return AutoService.zone(service.zone());
@@ -114,7 +119,10 @@ public final class OverdueRules {
                 .orElseGet(() -> new Overdue(summary, last + lastError(view), whileIdle(view))));
     }
 
-    /** An unfinished restore that refused the last run would refuse another. The history says how to end it. */
+    /**
+     * The command to suggest for an idle service. If an unfinished restore blocked the last run, it would block
+     * another, so suggest the history, which says how to end the restore.
+     */
     private static String whileIdle(ServiceView view) {
         return view.runs().stream().limit(1).anyMatch(run -> run.code().equals(ReasonCode.VOLUME_BUSY.code()))
                 ? "sfo history " + view.group()

@@ -25,9 +25,9 @@ import sfo.protocol.model.Volume;
 public record SnapshotCosts(GroupDefinition group, AutoService service) {
     /** Beyond this many scheduled runs, their number is extrapolated. */
     private static final int RUNS_COUNTED = 2_000;
-    /** A clone costs what changes after it, which is not known in advance. The warning states this assumption. */
+    /** The assumed daily change, which determines the space that snapshots take. The warning states this assumption. */
     private static final int ASSUMED_CHANGE_PERCENT = 2;
-    /** Whole weeks, and about a month. */
+    /** The period over which runs are counted: about a month, in whole weeks. */
     private static final int DAYS_SAMPLED = 28;
 
     private Volume volume() {
@@ -77,7 +77,10 @@ public record SnapshotCosts(GroupDefinition group, AutoService service) {
                         .toList();
     }
 
-    /** Snapshots on btrfs and ZFS cost what changes during the time that they span, however many they are. */
+    /**
+     * Warns if btrfs or ZFS snapshots may not fit on their volume. Their size depends on the time that they span rather
+     * than on their number.
+     */
     private Optional<Reason> withinVolume(ImageSpace space) {
         long kept = kept(service);
         double days = Math.max(1, (double) kept * DAYS_SAMPLED / runsWithin(service, Duration.ofDays(DAYS_SAMPLED)));

@@ -63,7 +63,7 @@ public final class SnapshotRules {
         return copies;
     }
 
-    /** A sync needs its snapshot as the base of its next stream. */
+    /** Refuses to destroy a sync service's snapshot, which is the base of its next incremental stream. */
     public static Optional<Reason> neededBySync(GroupDefinition group, SnapshotView snapshot) {
         return group.services().stream()
                 .filter(service -> service.kind() == AutoService.Kind.SYNC
@@ -75,7 +75,10 @@ public final class SnapshotRules {
                         "leave it to the service, which replaces it at each run"));
     }
 
-    /** An older member would serve half-restored data after a failover, and drop manual snapshots from a replica. */
+    /**
+     * Reports the members without snapshot support. Such a member would serve half-restored data after a failover, and
+     * drop manual snapshots from its replica.
+     */
     public static List<Reason> olderMembers(List<Views.SurveyView> members) {
         return members.stream()
                 .filter(survey -> !survey.supports(Feature.SNAPSHOT_COMMANDS))
@@ -85,7 +88,7 @@ public final class SnapshotRules {
                 .toList();
     }
 
-    /** Any member may have to finish a restore. */
+    /** The reasons to refuse a restore. All members are checked, because any of them may have to finish it. */
     public static List<Reason> againstRestore(List<Views.SurveyView> members) {
         return Stream.concat(
                         olderMembers(members).stream(),

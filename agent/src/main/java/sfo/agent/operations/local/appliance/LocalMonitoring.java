@@ -199,7 +199,8 @@ public final class LocalMonitoring implements MonitoringOperations {
                                     claim,
                                     full.stream()
                                             .filter(reason -> !quick.reasons().contains(reason))
-                                            // A grace period ends before the next check. The status reports it.
+                                            // Do not cache NFS_GRACE: a grace period ends before the next check, and
+                                            // the status reports it anyway.
                                             .filter(reason -> !ReasonCode.NFS_GRACE.isOf(reason))
                                             .toList())));
         }

@@ -44,7 +44,10 @@ import sfo.protocol.model.Volume;
 
 /** Restores a group on this appliance. Every step can be repeated. */
 public final class LocalSiteRestores implements SiteRestoreOperations {
-    /** A large copy on a slow link takes weeks. rsync and ssh end by themselves when the link fails. */
+    /**
+     * Effectively unlimited, because a large copy on a slow link takes weeks. rsync and ssh exit by themselves if the
+     * link fails.
+     */
     private static final Duration LIMIT = Duration.ofDays(365);
 
     private final GroupsPart part;
@@ -173,7 +176,7 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
                                         bare.withUsers(whole.users()),
                                         ReasonCode.ACCOUNT_DIFFERS,
                                         () -> completedFuture(Answer.done("")))
-                                // A restore must be able to continue after a failover.
+                                // Refuse only for differing accounts, so that a restore can continue after a failover.
                                 .thenApply(
                                         answer -> answer.reasons().stream().anyMatch(ReasonCode.ACCOUNT_DIFFERS::isOf)
                                                 ? answer
@@ -223,7 +226,7 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
                 .whenComplete((answer, error) -> running.remove(name));
     }
 
-    /** The oldest copy comes first, so that the newest secrets prevail. */
+    /** Restores the volumes, oldest copy first, so that newer secrets overwrite older ones. */
     private void copyVolumes(SiteRestoreOperations.Source source, GroupDefinition group, Consumer<Progress> progress)
             throws HostException {
         List<String> names = source.group().volumes().stream()
@@ -272,7 +275,8 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
                 CopySet.withLuns(copied.targets(), lun -> Optional.of(lun).filter(it -> !missing.contains(it))));
         GroupDefinition now = current(name);
         if (!isUnused(now)) {
-            // An earlier attempt added all resources in one change, unless the operator has added others instead.
+            // The group already has resources. Either an earlier attempt added all of them in one change, or the
+            // operator added different ones.
             return now.shares().containsAll(served.shares())
                             && now.targets().containsAll(served.targets())
                             && now.users().containsAll(served.users())

@@ -67,7 +67,10 @@ final class MemberRebuild {
         });
     }
 
-    /** DRBD serves from the replica while a failed local disk is replaced. It refuses a disk that has not failed. */
+    /**
+     * Replaces the active appliance's failed disks while DRBD serves from the replica. A disk that has not failed is
+     * refused.
+     */
     private CompletionStage<Answer> replaceServedDisks(
             GroupViews.Known known, GroupDefinition after, Requests.MembersChange c, Operator by) {
         List<Volume> volumes = after.volumes().stream()

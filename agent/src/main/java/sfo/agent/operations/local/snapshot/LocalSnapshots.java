@@ -202,7 +202,8 @@ public final class LocalSnapshots implements SnapshotOperations {
             if (needed.isPresent()) {
                 return refused(List.of(needed.get()));
             }
-            // Also for another member's image: only this host knows whether a restore needs it.
+            // Call this even if the image is on another member, because only this host knows whether a restore needs
+            // it.
             host().destroy(group, volume, copies.get(0).id());
             for (SnapshotView copy : copies) {
                 if (!isHere(copy)) {

@@ -104,7 +104,10 @@ public final class LocalVolumes implements VolumeOperations {
                         : CompletableFuture.completedFuture(answer));
     }
 
-    /** The volumes exist by now, so a failed survey must not fail the command. {@code sfo check} repeats it. */
+    /**
+     * The members' warnings about slow disks. A failed survey is only logged, because the volumes already exist and
+     * {@code sfo check} repeats it.
+     */
     private CompletionStage<List<Reason>> slowDisks(String group) {
         return access.snapshot(group)
                 .thenCompose(known -> access.prerequisites.surveyReachable(
@@ -308,7 +311,7 @@ public final class LocalVolumes implements VolumeOperations {
             host().mirror().format(group, volume, call);
             return List.of();
         } finally {
-            // A format that has timed out leaves no time in its call.
+            // Use a new deadline, because the format may have used up the old one.
             primary.revert(resource, before, host().mirror().whileProgressing(group, volume, Call.within(LIMIT)));
         }
     }
@@ -455,7 +458,10 @@ public final class LocalVolumes implements VolumeOperations {
                         }));
     }
 
-    /** A replaced member must stop its managed DRBD resources, which would keep connecting to the primary. */
+    /**
+     * Tells a replaced member to destroy its managed DRBD replicas, which would otherwise keep connecting to the
+     * primary.
+     */
     public void retire(String member, GroupDefinition before) {
         before.volumes().stream()
                 .filter(volume -> volume.managedDrbd().isPresent())

@@ -88,7 +88,10 @@ record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, 
                                 .toList()));
     }
 
-    /** Every member needs the resource's secret before the definition names it. */
+    /**
+     * Prepares every member and then stores the new definition, so that all have the resource's secret before it is
+     * used.
+     */
     private CompletionStage<Answer> define(GroupDefinition group, Volume former, Volume planned, Operator by) {
         return replicas.create(group.name(), group.members(), List.of(planned))
                 .thenCompose(stored ->

@@ -71,7 +71,7 @@ public final class ChangeMachine {
             return;
         }
         if (context.journal().abstains()) {
-            // The change could get the version number of one that the journal has lost.
+            // Refuse, because the change could reuse the version number of a definition that the journal has lost.
             operation.refuse("cannot change group " + context.group() + ": " + context.self()
                     + " may have lost earlier changes and must first hear from all other members. No changes were made. If a member is permanently lost, run: sfo resolve "
                     + context.group());

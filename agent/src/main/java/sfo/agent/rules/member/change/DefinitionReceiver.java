@@ -62,7 +62,7 @@ public final class DefinitionReceiver {
             claims.adopt(message.claim(), "received with the group definition");
         }
         if (!voter && !context.ownsClaim() && context.journal().servingSaga().isPresent()) {
-            sagas.release(); // A former voter gets no heartbeat that would trigger the release.
+            sagas.release(); // Release now, because a former voter gets no more heartbeats to trigger that.
         }
         answer(message, context.journal().version(), notAVoter(definition));
     }

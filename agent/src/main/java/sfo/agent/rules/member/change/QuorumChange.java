@@ -65,7 +65,7 @@ final class QuorumChange {
      */
     void begin(GroupDefinition both, Optional<String> override) {
         Set<String> responding = new HashSet<>(liveness.selfAnd(beat -> true));
-        // A new voter sends no heartbeats yet. It has answered the command's survey.
+        // Count new voters as responding. They send no heartbeats yet, but have answered the command's survey.
         both.voters().stream()
                 .filter(voter -> !context.definition().hasVoter(voter))
                 .forEach(responding::add);

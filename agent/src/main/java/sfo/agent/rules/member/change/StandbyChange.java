@@ -157,7 +157,7 @@ public final class StandbyChange {
                 && planned.request().kind() == Requests.Planned.Kind.REPLICA_OVERWRITE;
     }
 
-    /** After a failover in a group with spares, the failed appliance is no longer the standby. */
+    /** Removes the failed appliance from the replica holders after a failover in a group with spares. */
     public void onTookOver() {
         GroupDefinition group = context.definition();
         if (group.members().size() > 2 && !group.replicas().isEmpty() && mayDefine()) {

@@ -41,7 +41,8 @@ public final class Claims {
     public void store(Claim claim, String why) {
         vote.onClaim(claim, lease.isIsolated(), lease.expiryWait());
         context.store((n, at) -> new GroupEvent.ClaimKnown(n, claim, why, at));
-        liveness.expectHeartbeat(claim.appliance()); // The owner may fail before its first heartbeat.
+        // Start the timer now, in case the owner fails before its first heartbeat.
+        liveness.expectHeartbeat(claim.appliance());
     }
 
     /** Stores a claim that another appliance reported. If the claim names this appliance, the lease applies at once. */

@@ -110,7 +110,10 @@ public final class Escalation {
         preparation.move(to);
     }
 
-    /** A handover needs the journal. Without it, this appliance stops its heartbeats, so that its lease expires. */
+    /**
+     * Whether to stop sending heartbeats, so that the lease expires. That is the fallback when a handover is due but
+     * the journal is not writable.
+     */
     public boolean isWithdrawing() {
         return !context.now().storable()
                 && context.isActive()

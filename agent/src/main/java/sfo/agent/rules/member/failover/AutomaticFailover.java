@@ -96,7 +96,8 @@ public final class AutomaticFailover {
             return Optional.empty();
         }
         int rank = successors(active).indexOf(context.self());
-        // After a power failure of the whole site, this agent has never heard from the active appliance.
+        // After a site-wide power failure, this agent has never heard from the active appliance. Under the replica
+        // vote, the silence then counts from when this agent became idle.
         boolean down = liveness.state(active) == PeerState.DOWN;
         Optional<Long> lastNewsAt = (down
                         ? liveness.lastNewsAt(active)

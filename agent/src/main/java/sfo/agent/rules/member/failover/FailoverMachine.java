@@ -55,7 +55,7 @@ public final class FailoverMachine {
     /** The voters get this long to answer, even if slow pre-flight checks have used up the failover's time limit. */
     private static final Duration LEAST_VOTING_TIME = Duration.ofSeconds(3);
 
-    /** A fence device gets this long, even if the lease has already expired. */
+    /** The minimum time to wait for a fence device, even if the lease has already expired. */
     private static final Duration LEAST_FENCING_TIME = Duration.ofSeconds(3);
 
     /** An automatic failover polls for the lease and the votes, because the one-second tick would delay it. */
@@ -179,7 +179,7 @@ public final class FailoverMachine {
                 withMissingVotes(assessment, options.fence() ? found : preflight.besideLease(assessment, found)));
         preflight.recordProof(assessment, operation.get().waitingSinceWall());
         if (preflight.isClaimedByAnother(from)) {
-            yieldTo(context.claim()); // Nothing was proved about the new owner.
+            yieldTo(context.claim()); // The probe was of the former owner, and proves nothing about the new one.
             return;
         }
         List<Reason> refusing = UndoRules.refusing(reasons, options.override(), options.acceptLoss());
@@ -292,7 +292,10 @@ public final class FailoverMachine {
         context.emit(new MemberEffect.Fence(operation.get().requestId(), from));
     }
 
-    /** A device that has lost power with its server takes tens of seconds to fail. An expired lease ends that wait. */
+    /**
+     * Stops waiting for the fence device once the lease has expired. A device that has lost power along with its server
+     * takes tens of seconds to time out.
+     */
     private void pollFence(FailoverState.Fencing state) {
         if (context.isPast(state.since() + LEAST_FENCING_TIME.toNanos())
                 && lease.remaining().isZero()
@@ -303,7 +306,10 @@ public final class FailoverMachine {
         }
     }
 
-    /** An override asks no voter, so it cannot tell whether one still renews the lease. */
+    /**
+     * Whether the lease can replace fencing. It cannot under an override, which asks no voter and so cannot tell
+     * whether one still renews the lease.
+     */
     private boolean leaseSuffices(Assessment assessment) {
         return !options().fence() && !isOverridden() && preflight.leaseReplacesFence(assessment);
     }
@@ -345,7 +351,7 @@ public final class FailoverMachine {
         }
         Duration remaining = isPoweredOff() || isOverridden() ? Duration.ZERO : lease.remaining();
         if (preflight.isClaimedByAnother(assessment.from())) {
-            yieldTo(context.claim()); // The new owner's lease is being renewed.
+            yieldTo(context.claim()); // Stop waiting, because the new owner keeps renewing its lease.
         } else if (!remaining.isZero() && hasResponded(takeover)) {
             operation.finish(FailoverRefusals.stillResponding(assessment));
         } else if (!remaining.isZero()) {
@@ -401,7 +407,7 @@ public final class FailoverMachine {
         });
     }
 
-    /** This appliance is about to vote for another candidate. */
+    /** Withdraws this appliance's candidacy, before it votes for a higher claim. */
     public void withdrawFor(Claim higher) {
         if (operation.isIn(FailoverState.Voting.class)) {
             yieldTo(higher);
@@ -448,7 +454,7 @@ public final class FailoverMachine {
         } else if (responded) {
             abandon(takeover, assessment.from() + " responded", FailoverRefusals.stillResponding(assessment));
         } else if (context.journal().version() > assessment.group().version()) {
-            // The plan, the voters and the lease are those of the assessed definition.
+            // The plan, the voters and the lease all came from the older definition.
             abandon(takeover, "the group's definition changed", FailoverRefusals.definitionChanged(assessment));
         } else if (basis(assessment).isPresent() && preflight.isOutdated(assessment.group())) {
             // This appliance's own replica record has changed since the pre-flight checks, and now marks the replicas

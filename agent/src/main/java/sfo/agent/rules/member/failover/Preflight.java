@@ -93,7 +93,7 @@ public final class Preflight {
                     ReasonCode.ALREADY_HOLDS.blocks(self + " holds claim " + claim.tag(), "run: sfo status"));
         }
         if (context.ownsClaim()) {
-            // An appliance that took over from this one may be silent now (I7).
+            // Refuse, because another appliance may have taken over from this one and be silent now (I7).
             return refused(
                     "cannot fail over " + group + ": " + self + " already holds the claim but is not serving the group",
                     heldHere());
@@ -218,7 +218,7 @@ public final class Preflight {
                                 .allMatch(volume -> volume.kind().hasReplica()));
     }
 
-    /** Makes a silent fence device a warning if the failover does not depend on it. */
+    /** Downgrades the finding about an unresponsive fence device to a warning if the failover does not depend on it. */
     List<Reason> besideLease(Assessment assessment, List<Reason> findings) {
         return findings.stream()
                 .map(reason -> ReasonCode.FENCE_SILENT.isOf(reason) && leaseReplacesFence(assessment)
@@ -272,7 +272,7 @@ public final class Preflight {
         List<Reason> found = new ArrayList<>(assessment.reasons());
         boolean missedHeartbeat =
                 !liveness.lastNewsAt(from).equals(liveness.lastResponse(from).map(PeerResponse::nanos));
-        // The appliance to which the group was ceded serves without a mirror.
+        // A ceded claim counts too, because the appliance that received it serves without a mirror.
         if ((missedHeartbeat || context.claim().isCeded()) && !ReasonCode.MIRROR_BEHIND.isIn(found)) {
             ReplicaRules.superseded(assessment.group(), context.claim(), replicas.states())
                     .ifPresent(found::add);

@@ -288,7 +288,7 @@ public final class HandoverGiver {
     private void tickExpired(GiverState.Expired expired) {
         Offer offer = expired.offer();
         if (!expired.votes().isEmpty()) {
-            requestRevocation(offer); // A voter that has just heard the receiver agrees only later.
+            requestRevocation(offer); // Ask again, because a voter that has just heard the receiver agrees only later.
         }
         resendIfDue(offer);
         if (context.isPast(expired.deadline())) {

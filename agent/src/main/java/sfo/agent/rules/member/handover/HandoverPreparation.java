@@ -75,7 +75,7 @@ public final class HandoverPreparation {
         } else if (!home.equals(context.self())) {
             start(home, undo.request().dryRun());
         } else if (undo.request().acceptLoss() && !undo.request().dryRun()) {
-            // The home was resumed without the writes of another member.
+            // Let the operator discard the writes of another member that the home was resumed without.
             context.emit(new MemberEffect.AcceptLoss(true));
             operation.finish(Answer.done(home + " is already serving group " + context.group()
                     + ". Diverged writes on the other members will be discarded and saved as split-brain copies, and their replicas resynced. To follow progress, run: sfo cdp show "

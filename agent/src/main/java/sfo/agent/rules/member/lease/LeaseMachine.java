@@ -80,8 +80,8 @@ public final class LeaseMachine {
         OptionalLong confirmedAt = confirmedAt();
         if (confirmedAt.isPresent()) {
             if (!extensions.mayBeInEffect()) {
-                // Not while an extension may be in effect: an unbound appliance extends its lease without the voters'
-                // consent.
+                // Bind only when no extension can be in effect, because an unbound appliance extends its lease without
+                // the voters' consent.
                 bind();
             }
             permitUntil(context.now().nanos());

@@ -33,7 +33,7 @@ public final class LivenessMachine {
      */
     private static final Duration PROBE_PERIOD = Duration.ofSeconds(10);
 
-    /** A voter reports a peer's heartbeat for as long as it does not consider that peer silent. */
+    /** How old a relayed heartbeat can be. A voter keeps relaying it until it considers that peer silent. */
     private static final Duration RELAY_DELAY = Timings.SILENT;
 
     private final DecisionContext context;
@@ -144,7 +144,10 @@ public final class LivenessMachine {
         memory = memory.withoutHeartbeat(peer);
     }
 
-    /** The stored responses predate this agent, whatever the wall clock says now. */
+    /**
+     * Restores the stored responses, and treats them as old whatever the wall clock says, because they predate this
+     * agent.
+     */
     public void onJournalRead() {
         long before = context.now().nanos() - Timings.SILENT.toNanos();
         context.journal()

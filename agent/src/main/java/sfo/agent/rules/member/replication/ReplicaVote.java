@@ -225,7 +225,9 @@ public final class ReplicaVote {
         outdate();
     }
 
-    /** The operator vouches that no other appliance takes the group over. */
+    /**
+     * Lets the primary write alone without a majority, on the operator's assurance that no other appliance takes over.
+     */
     public void override(String reason) {
         if (!mayWriteAlone()) {
             store(next("", record().enforced()), true);

@@ -230,7 +230,9 @@ public final class ReplicationMachine {
         }
     }
 
-    /** The primary may have received a higher claim since the link was made, after an abandoned failover. */
+    /**
+     * The claim under which the link was made. The primary may have a higher one by now, after an abandoned failover.
+     */
     private Claim claimOfLink(MirrorMessage.Synced synced) {
         return mirrors().stream()
                 .filter(it -> it.volume().equals(synced.volume().name())

@@ -173,7 +173,7 @@ public final class ResumeMachine {
     /** A majority has just confirmed the claim. Resumes if this appliance is idle or awaits that confirmation. */
     public void onConfirmed(String why) {
         Optional<ResumeState.AwaitingConfirmation> awaiting = operation.stage(ResumeState.AwaitingConfirmation.class);
-        // The operator of the move that ceded the group may be waiting here.
+        // A forwarded move that ceded the group may still be pending here, and must not block the resume.
         boolean forwarded = context.claim().isCeded() && operation.isIn(Stage.Forwarded.class);
         boolean due = awaiting.isPresent() || ((operation.isEmpty() || forwarded) && context.isPast(memory.retryAt()));
         if (!due
@@ -278,7 +278,7 @@ public final class ResumeMachine {
         boolean paused = vote.isHolding()
                 || lease.isBlocking()
                 || lease.lacksMajoritySince(operation.get().startedAt());
-        // The probes may still report faults that the pause itself has caused.
+        // After an override, probe faults alone cause no restart, because the pause itself may have caused them.
         if (!paused
                 && needsRestart(request)
                 && (override.isEmpty()

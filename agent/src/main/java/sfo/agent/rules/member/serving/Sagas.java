@@ -166,7 +166,10 @@ public final class Sagas {
         return saga;
     }
 
-    /** Another appliance owns the claim. Reopening the saga makes {@link #supersededRelease} apply to it. */
+    /**
+     * Releases the group because another appliance owns the claim. It only reopens the saga; {@link #supersededRelease}
+     * then rolls it back.
+     */
     public void release() {
         if (context.journal().openOperation().isEmpty()) {
             reopen(context.claimedBy());

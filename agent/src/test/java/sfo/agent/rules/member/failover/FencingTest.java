@@ -212,7 +212,7 @@ class FencingTest {
                 .isEqualTo("b");
     }
 
-    /** The lease of a ends at 16,250 ms. */
+    /** Member b in a group whose active appliance, a, has a lease until 16,250 ms. */
     private static OneMember underLease() {
         return b(LEASED)
                 .stored(n -> new GroupEvent.Leased(n, A1, NOON))

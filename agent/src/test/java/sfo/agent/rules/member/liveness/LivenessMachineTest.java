@@ -158,7 +158,7 @@ public class LivenessMachineTest {
                 .isEmpty();
     }
 
-    /** Otherwise a witness would outvote that peer. */
+    /** Otherwise the witness's confirmation would resume the group without that peer's writes. */
     @Test
     void blocksConfirmationWhilePeerHasStandaloneWrites() {
         for (Sync sync : List.of(Sync.SOLO, Sync.LOST)) {
