@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 
-/** Assertions over a period of time. They fail as assertions and never as timeouts, which CI would repeat. */
+/**
+ * Assertions over a period of time. They throw assertion errors instead of timeouts, because CI retries a test that
+ * times out.
+ */
 public final class Invariants {
     private Invariants() {}
 
@@ -25,7 +28,7 @@ public final class Invariants {
         }
     }
 
-    /** The last check begins after the time has passed. */
+    /** Whether the condition becomes true in time. It is checked once more after the time has passed. */
     private static boolean becomesTrue(Duration time, Callable<Boolean> condition) {
         long end = System.nanoTime() + time.toNanos();
         while (true) {

@@ -60,7 +60,10 @@ public final class OutcomeLog implements TestExecutionListener {
         }
     }
 
-    /** Checks that run after a test attach their failures as suppressed exceptions. Those are not timeouts. */
+    /**
+     * Whether the test only timed out. A failed assertion from a check after the test, which is attached as a
+     * suppressed exception, makes it a real failure.
+     */
     static boolean isOnlyTimeout(Throwable failure) {
         boolean timedOut = Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                 .anyMatch(cause -> cause instanceof TimeoutException || cause instanceof ConditionTimeoutException);

@@ -128,7 +128,10 @@ public final class SimulatedDisk implements AutoCloseable {
         }
     }
 
-    /** The file's page cache would answer reads. Opening the file drops it, but waits for the requests in flight. */
+    /**
+     * Drops the file's page cache by opening it, so that reads reach the disk. Skips a hung disk, because opening waits
+     * for the requests in flight.
+     */
     private void dropPageCache() {
         if (!isHung()) {
             attachedTo.ifPresent(host -> sh(host, ": <file"));

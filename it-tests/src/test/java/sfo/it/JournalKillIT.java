@@ -40,7 +40,7 @@ class JournalKillIT extends Scenario {
             a.boot();
             a.sh("d=" + a.disk().device() + "; blkid $d || mkfs.ext4 -q $d; mount --mkdir $d /run/journal");
             if (javaLibrary) {
-                // The native library cannot be loaded from there.
+                // Force the Java LevelDB: the native library cannot be loaded from a noexec mount.
                 a.sh("mount -o remount,noexec /run/journal");
             }
             return a;

@@ -523,7 +523,10 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** Returns the time by which the last link is cut. */
+    /**
+     * Adds actions that cut the victim off from every other appliance, and returns the time by which the last link is
+     * cut.
+     */
     private static long cutOff(List<Action> all, Random random, long at, int victim, int nodes) {
         long last = at + (random.nextBoolean() ? 0 : random.nextInt(4_000));
         for (int other = 0; other < nodes; other++) {

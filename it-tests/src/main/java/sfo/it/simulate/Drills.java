@@ -90,7 +90,10 @@ final class Drills {
                 "misreports a drill that " + outcome);
     }
 
-    /** A simulated group has no shares, so this is all that a drill may create. */
+    /**
+     * Whether a drill may create this resource. A simulated group has no shares, so only its namespace and mounts
+     * qualify.
+     */
     private static boolean isHarmless(Resource resource) {
         return resource.equals(new Resource.GroupHost(NAME))
                 || (resource instanceof Resource.MountedVolume mount

@@ -50,7 +50,9 @@ final class Host {
     private boolean leaseLost;
     /** Whether the lease was running when the last command to open the interface began. */
     private boolean passedBeforeOpening;
-    /** The lease expired during that command, so clients first reach the interface when it is renewed. */
+    /**
+     * Whether the lease expired while the interface was opening. Clients then first reach it when the lease is renewed.
+     */
     private boolean openedBehindGate;
 
     private double failureRate;

@@ -61,7 +61,9 @@ final class Trace extends Rules {
         return decision;
     }
 
-    /** Most messages are heartbeats, and serializing them would dominate the run. */
+    /**
+     * Hashes a heartbeat's fields directly. Most messages are heartbeats, and serializing them would dominate the run.
+     */
     private static int digestOf(GroupMessage message) {
         if (!(message instanceof GroupMessage.Beat beat)) {
             return Json.text(message).hashCode();

@@ -280,7 +280,7 @@ final class World {
         }
     }
 
-    /** The schedules without health faults keep the agents on one network, as if they had no second one. */
+    /** Whether a message can get through. Only schedules with health faults may also use the storage network. */
     private boolean reaches(Node from, Node to) {
         return network.passes(Network.LAN, from.number, to.number)
                 || (healthFaults && network.bothWays(Network.STORAGE, from.number, to.number));

@@ -193,7 +193,7 @@ public final class Bench implements Callable<Integer> {
         }
         try {
             if (!clients && !largeCopy) {
-                Shell.LOCAL.output("agent/bin/sfo-archive"); // An installed appliance has the class archive too.
+                Shell.LOCAL.output("agent/bin/sfo-archive"); // Build the class archive, as an installation does.
             }
             Benchmark bench = new Benchmark(runs(), slowDisks);
             measure(bench);

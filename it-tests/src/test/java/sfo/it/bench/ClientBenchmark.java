@@ -36,7 +36,7 @@ final class ClientBenchmark {
     private final int listedFiles;
     private final List<List<ClientWorkload>> selected;
 
-    /** @param workloads selects every series in which it finds a workload's name */
+    /** @param workloads a series runs if this pattern matches the name of any of its workloads */
     ClientBenchmark(Benchmark bench, Engine engine, Pattern workloads) {
         this.bench = bench;
         this.engine = engine;
@@ -67,7 +67,7 @@ final class ClientBenchmark {
                         .forEach(disk -> disk.drive().setFlushTime(SimulatedDisk.SLOW_FLUSH));
             }
             bench.repeat("clients", round -> runRound(cluster, stacks, round));
-            // A mirror that lost its replica would have been measured without it.
+            // Check that the replicas are still up to date. Otherwise the figures would not include replication.
             ClientStacks.GROUPS.forEach(group -> cluster.home().sfo.must("move " + group + " --dry-run"));
             print(stacks);
             if (tunnel) {

@@ -30,7 +30,7 @@ final class ClientStacks {
 
     record Drive(String device, LongSupplier flushes) {}
 
-    /** @param drives that of the active appliance first */
+    /** @param drives the stack's drives, beginning with the active appliance's */
     record Stack(String name, String address, String root, List<Drive> drives) {
         String url(String protocol) {
             String path = protocol.equals("iscsi") ? IscsiTarget.iqn(name, "vm") + "/1" : name + "-" + protocol;
@@ -49,7 +49,7 @@ final class ClientStacks {
     private final int lunMebibytes;
     private final int volumeMebibytes;
 
-    /** @param cluster must not have power yet */
+    /** @param cluster a cluster that has not been powered on yet */
     ClientStacks(Cluster cluster, Engine engine, boolean slowDisks, int lunMebibytes) {
         this.cluster = cluster;
         this.a = cluster.home();
@@ -115,8 +115,8 @@ final class ClientStacks {
     }
 
     /**
-     * Adds a loop device or, only where needed, a simulated disk. That slows the plain servers down, which flatters the
-     * ratios.
+     * Adds a loop device or, only where needed, a simulated disk. A simulated disk slows the plain servers down, which
+     * makes the product look faster in comparison.
      */
     private Drive addDrive(Node node, String name) {
         int mebibytes = volumeMebibytes + 16;

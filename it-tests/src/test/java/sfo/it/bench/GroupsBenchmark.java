@@ -15,7 +15,7 @@ import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Status;
 
-/** What many idle groups cost, and how far apart their automatic failovers end. */
+/** Measures the cost of many idle groups, and the time between the first and the last of their automatic failovers. */
 final class GroupsBenchmark {
     /** The number of groups is limited because each needs an address in the lab's network. */
     static final int MAX_GROUPS = 100;

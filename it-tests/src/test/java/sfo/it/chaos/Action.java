@@ -74,7 +74,10 @@ enum Action {
                         .contains(this);
     }
 
-    /** DRBD has no daemons, and the NICs of user-mode Linux never lose their carrier. */
+    /**
+     * Whether the fault is possible with this engine. DRBD has no daemons, and the NICs of user-mode Linux never lose
+     * their carrier.
+     */
     boolean appliesTo(Engine engine) {
         return engine == Engine.BUILTIN
                 || !EnumSet.of(STORAGE_DAEMON_KILLED, STORAGE_DAEMON_HUNG, FUSE_DAEMON_KILLED, NO_CARRIER)

@@ -66,7 +66,10 @@ final class Checker {
         return events.stream().filter(event -> event.is(action)).toList();
     }
 
-    /** The longest time for which a client had no write acknowledged, of those that begin within the event. */
+    /**
+     * The longest time for which any client had no write acknowledged. Only gaps that overlap the event count, up to
+     * its end.
+     */
     long outage(Event during) {
         long longest = 0;
         for (NavigableSet<Long> times : acknowledged.values()) {

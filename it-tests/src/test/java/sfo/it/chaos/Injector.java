@@ -39,7 +39,7 @@ final class Injector {
             systemDisks.put(node, disk);
             if (node instanceof LocalNode) {
                 node.setClock(Duration.ZERO);
-                // Reading the offset at every call would slow the servers down.
+                // Let libfaketime cache the clock offset, because reading it at every call would slow the servers down.
                 node.agent.environment.remove("FAKETIME_NO_CACHE");
                 node.agent.environment.put("FAKETIME_CACHE_DURATION", "1");
             }

@@ -15,7 +15,7 @@ import sfo.it.cluster.client.Protocol;
 
 /** The cluster's programs on two kernel clients, with default mounts. */
 final class KernelPrograms {
-    /** Each program flushes every change, and must not fill the volume in a long run. */
+    /** The pause between changes. It is long because each is flushed, and a long run must not fill the volume. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     private final Path locker;

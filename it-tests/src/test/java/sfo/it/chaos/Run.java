@@ -180,7 +180,10 @@ final class Run implements AutoCloseable {
         }
     }
 
-    /** DRBD is cut off from a hung disk only after the time that its driver may need to recover it. */
+    /**
+     * The time limit for recovery. DRBD is cut off from a hung disk only after the time that its driver may need to
+     * recover it.
+     */
     private Duration limit(Episode episode) {
         boolean hangs = episode.injections().stream().anyMatch(injection -> injection.action() == Action.DISK_HUNG);
         return hangs && cluster.spec.engine() == Engine.DRBD ? PROMISED.plus(DriverRecovery.UNKNOWN) : PROMISED;

@@ -40,7 +40,7 @@ class ClusterRulesTest {
                 }))
                 .isSameAs(violation);
     }
-    /** These two methods of Awaitility report a violation as a timeout, which CI repeats. */
+    /** Forbids Awaitility's untilAsserted and during. They report a violation as a timeout, which CI would retry. */
     @ParameterizedTest
     @ValueSource(strings = {"protocol", "config", "ops-adapters", "agent", "it-tests"})
     void noTestRetriesAnAssertion(String module) throws IOException {

@@ -85,7 +85,7 @@ public enum Fault {
     /** Does nothing to an appliance without power, or to a process that an earlier fault has ended. */
     public void injectIfPossible(Cluster cluster, Node node) {
         if (this == AGENT_KILLED) {
-            // It cannot exit while it waits for a hung disk.
+            // Do not wait for the agent, because it cannot exit while it is blocked on a hung disk.
             node.signalAgent("KILL");
         } else if (node.hasPower()) {
             inject(cluster, node, arguments -> node.sh("pkill " + arguments + " || [ $? = 1 ]"));

@@ -136,7 +136,7 @@ public final class Operator {
         return status(COMMAND_LIMIT);
     }
 
-    /** An agent that takes longer, such as a frozen one, counts as not answering. */
+    /** The agent's status, which is empty if the agent does not answer within the limit. */
     public Status status(Duration limit) {
         JsonNode json = MissingNode.getInstance();
         if (node.hasPower()) {

@@ -41,7 +41,7 @@ final class FileParsers {
             Path.of("target", "fuzz", "files-" + ProcessHandle.current().pid()).toAbsolutePath();
     private static final List<ImportRules.Root> ROOTS = List.of(ImportRules.Root.parse("/=tank:old"));
 
-    /** Samba's own program reads what looks like an smb.conf. */
+    /** Matches input that looks like an smb.conf, which Samba's own program would parse. */
     private static final Pattern SAMBA = Pattern.compile("(?im)^[ \\t]*+(\\[|include[ \\t]*+=)");
 
     private static final GroupDefinition GROUP = new GroupDefinition(

@@ -23,7 +23,7 @@ class FuzzInputsTest {
         return Fuzz.TARGETS.keySet().stream().filter(target -> !target.equals("claim"));
     }
 
-    /** Its reader consults the mount table of Linux. */
+    /** A host test, because the claim file's reader uses the Linux mount table. */
     @Test
     @HostTest
     void claimFile() throws Exception {

@@ -130,7 +130,7 @@ public final class NewerVersion {
         }
         List<String> lines = Files.readAllLines(newest);
         ObjectNode header = (ObjectNode) Json.MAPPER.readTree(lines.get(0));
-        // It stays newer than the backups that the appliance makes later.
+        // Skip far ahead, so that this backup stays newer than those that the appliance makes later.
         long sequence = header.path("sequence").asLong() + 100_000;
         header.put("format", 2).put("sequence", sequence);
         String signed = Json.text(header);

@@ -69,7 +69,7 @@ class Arm64IT extends Scenario {
         embedded().write("before");
         a.sfo.whenReady("move demo --to b");
         cluster.awaitReady(b);
-        // Without its peer, b has only its journal.
+        // Stop a, so that b can get its state only from its own journal.
         a.stopAgent();
         // A restart converts the log to a compressed table.
         restartOn("X86-64");
@@ -119,7 +119,7 @@ class Arm64IT extends Scenario {
                         directory + "/new")
                 .err();
         assertThat(systemCalls).containsSubsequence("mkdirat(", "fsync(");
-        // A directory cannot be opened for writing.
+        // The second request must fail, because a directory cannot be opened for writing.
         String replies = emulate("c" + directory + "/probe\0o" + directory + "\0", C_CODE + "/volume-probe")
                 .out();
         assertThat(replies.lines().map(line -> line.charAt(0))).containsExactly('+', '-');

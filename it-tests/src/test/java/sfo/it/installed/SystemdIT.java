@@ -39,7 +39,10 @@ class SystemdIT extends ContainerScenario {
             systemctl start other nftables
             """;
 
-    /** The containers reach no mirror. dpkg replaces a file like this, and dpkg-reconfigure runs the scripts of an upgrade. */
+    /**
+     * Simulates a package update, because the containers cannot reach a package mirror. It replaces libc as dpkg would,
+     * and runs the packages' upgrade scripts with dpkg-reconfigure.
+     */
     private static final String UPDATE = """
             for file in /usr/lib/*/libc.so.6; do cp -p $file $file.dpkg-new; mv $file.dpkg-new $file; done
             dpkg-reconfigure samba tgt nfs-ganesha rpcbind drbd-utils nftables
@@ -160,7 +163,9 @@ class SystemdIT extends ContainerScenario {
         }
     }
 
-    /** The modules of any other build of Samba are as unusable for the running server as this empty file. */
+    /**
+     * Simulates a Samba update by emptying a module. The running server could not load another build's module either.
+     */
     private void replaceSambaModule() {
         a.sh("cd /usr/lib/*/samba/vfs; mv catia.so /root; touch catia.so added.so");
         a.sfo.must("share create g1 later --smb --guest --path later --create-directories");

@@ -54,7 +54,7 @@ class DrbdDataIT extends Scenario {
         interruptResync();
     }
 
-    /** The agent dies when it creates the layer, after it has written DRBD's metadata. */
+    /** Runs the command, and kills the agent when it creates the device-mapper layer, after writing DRBD's metadata. */
     private void crashDuring(String command) {
         withDmsetup(RESTORE_DMSETUP + "; kill -9 $(pidof java); exit 1", command);
         a.awaitAgentExit();

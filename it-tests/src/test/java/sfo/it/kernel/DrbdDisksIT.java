@@ -60,7 +60,7 @@ class DrbdDisksIT extends Scenario {
                     .doesNotContainPattern("will sync \\d{5,} KB");
         }
 
-        // The rest of a shutdown takes longer than the timing rule's window.
+        // Cut the power a few seconds after the agent stops, because a real shutdown outlasts the timing rule's window.
         records.writeAndVerify(a);
         a.stopAgentForShutdown();
         Invariants.holdsFor(

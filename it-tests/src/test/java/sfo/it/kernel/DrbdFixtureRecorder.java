@@ -54,7 +54,8 @@ public final class DrbdFixtureRecorder {
                     b.sfo.must("backup list").json());
             for (Node member : cluster.members()) {
                 member.killAgent();
-                // The bind mount reaches this host's directory, which the data disk covers.
+                // Copy the data to this host's directory. The data disk is mounted over it, so reach it through a bind
+                // mount.
                 member.sh("mount --bind " + member.home() + " /mnt; cp -r " + member.data() + " /mnt");
             }
             Fixtures.pack(cluster.folder(), Path.of(arguments[1], "drbd.tar.gz"), List.of("a/data", "b/data"));

@@ -51,7 +51,7 @@ class DrbdTunnelIT extends Scenario {
         cluster.members().forEach(Node::killAgent);
         writePattern();
         assertThat(a.sh("drbdadm dstate all")).isEqualTo("UpToDate/UpToDate\n");
-        // Neither the agents nor their packet filter keep the data off the network.
+        // No clear text may be sent even without the agents, their packet filter and the tunnel.
         cluster.members().forEach(member -> member.sh("nft flush ruleset; ip link delete sfo-wg10809"));
         writePattern();
         until("DRBD listens again", () -> b.succeeds("ss -Hltn sport = 10809 | grep 127.84.42.57"));
@@ -69,7 +69,10 @@ class DrbdTunnelIT extends Scenario {
                                 "(ip address; ip route show table all; nft list tables) | grep -E 'sfo-wg|127[.]8'")));
     }
 
-    /** The control for the capture. It leaves the setting on one member, which is enough. */
+    /**
+     * Shows that the capture detects the data of an unencrypted volume. Encryption then stays enabled on b, which is
+     * enough to encrypt new volumes.
+     */
     private void assertExistingVolumeStaysReadable() {
         a.sfo.must(createTank("--engine drbd"));
         b.killAgent();
@@ -128,7 +131,7 @@ class DrbdTunnelIT extends Scenario {
 
         b.cutPower();
         b.boot();
-        // This is before b's last handshake, and within the validity of the certificates.
+        // Set the clock to a time before b's last handshake, at which the certificates are already valid.
         b.setClock(Duration.ofMinutes(-10));
         b.spawn("echo $$ >/run/occupant; exec socat -u UDP4-RECV:10809 /dev/null");
         cluster.start();

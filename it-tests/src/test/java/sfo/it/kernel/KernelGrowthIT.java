@@ -13,7 +13,10 @@ import sfo.testing.LongTest;
 /** Grows ext4 on DRBD and on the kernel's NBD client, and a LUN of LIO, under writing clients. */
 @LongTest
 class KernelGrowthIT extends Scenario {
-    /** A read waits in the device's queue while the mirror restarts. From Linux 6.12, a resize waits for such reads. */
+    /**
+     * Reads the device in a loop, so that a read is queued while the mirror restarts. From Linux 6.12, a resize waits
+     * for such reads.
+     */
     private static final String READ_UNTIL_STOPPED = """
             export device=$(findmnt -no SOURCE /srv/sfo/demo/tank)
             setsid --fork flock /run/reading sh -c 'until [ -e /run/stop ]; do

@@ -84,7 +84,7 @@ class SharedLunIT extends Scenario {
         records.writeAndVerify(a);
     }
 
-    /** The first write may only report an earlier failure, without being sent. */
+    /** Tries two writes, because the first may only report an earlier failure without being sent. */
     private static void assertCannotWrite(Node node) {
         String write = "dd if=/dev/zero of=/dev/sda count=1 seek=2000 oflag=direct";
         node.output("dmesg", "-C");

@@ -90,7 +90,7 @@ class SpeedBenchmark extends Scenario {
                     .toList();
             VOLUMES.forEach(volume -> results.add(result(job.getKey(), volume, of.apply(volume), of.apply(MANUAL))));
         }
-        // A mirror that lost its replica would have been measured without it.
+        // Check that the replicas are still up to date. Otherwise the figures would not include replication.
         assertThat(a.output("dmesg")).doesNotContainPattern("conn\\( Connected -> [^VWS]");
         a.sfo.must("move demo --dry-run");
         Benchmarks.save(results);

@@ -80,7 +80,7 @@ public final class FixtureRecorder {
         }
     }
 
-    /** The keys are archived too, so the release generates them. */
+    /** A cluster that runs the release. The release also generates the keys, because they are archived too. */
     private ClusterSpec embeddedSpec() {
         return ClusterSpec.needing(Need.SIMULATED_HOSTS)
                 .groupName(Fixtures.GROUP)

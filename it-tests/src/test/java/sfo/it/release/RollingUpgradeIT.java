@@ -74,7 +74,10 @@ class RollingUpgradeIT extends Scenario {
         writer.assertNothingLost();
     }
 
-    /** Up to 0.2.0, a cold peer has only 5 s to accept a new group. Missing that is a timeout, not a failed assertion. */
+    /**
+     * Starts the cluster. Releases up to 0.2.0 give a peer only 5 s to accept a new group, so report a slower start as
+     * a timeout instead of a failed assertion.
+     */
     private void serveWithReleasedAgents() throws TimeoutException {
         try {
             cluster.serve();

@@ -30,7 +30,7 @@ class DashboardSnapshotsIT extends Scenario {
         browser.open("http://127.0.0.1:7802/#snapshots");
         browser.awaitText(COPIES, "Not run yet", MARKUP);
         a.sfo.must("auto run demo offsite");
-        a.sfo.expect(5, "auto run demo scans"); // Its directory does not exist.
+        a.sfo.expect(5, "auto run demo scans"); // Fails because its directory does not exist.
         a.sfo.must("snapshot create demo/tank before-upgrade");
         a.sfo.must("auto run demo monthly");
         browser.awaitText(COPIES, "On time", " ago", "Last run failed");
@@ -85,7 +85,7 @@ class DashboardSnapshotsIT extends Scenario {
         browser.awaitText(".verdict", "some NFS requests wait", "80 s", MARKUP, "sfo share end-grace demo");
         assertTextFits("nfs-grace");
 
-        // When its peer returns, b makes the complete check, whose findings it keeps for two minutes.
+        // When a returns, b runs a full check and caches its findings for two minutes.
         cluster.start();
         cluster.awaitMirrors(b, a);
         b.sh("printf 'now LOCKS 70 10.77.0.62 one\\nnow LOCKS 70 10.77.0.63 two\\n' >" + waits);

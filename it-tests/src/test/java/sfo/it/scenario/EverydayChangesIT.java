@@ -99,7 +99,7 @@ class EverydayChangesIT extends Scenario {
         }
     }
 
-    /** Repairs the change only if {@code question}, typed on b, objects to it. */
+    /** Makes a random change to a NIC, and reverts it only if the command {@code question} then fails on b. */
     private void changeNic(Node successor, String question) {
         awaitApproval(question);
         NicChange change = NIC_CHANGES.get(random.nextInt(NIC_CHANGES.size()));

@@ -91,7 +91,7 @@ class FailingStorageIT extends Scenario {
         Fault.STORAGE_DAEMON_HUNG.inject(cluster, a);
         Fault.DISK_HUNG.inject(cluster, a);
         Health.awaitFault(a, "disk:tank");
-        // A restart of the daemon would have given up the replica, and the move would be refused.
+        // The move shows that the daemon was not restarted: that would have dropped the replica.
         a.sfo.must("move demo --to b -y");
         assertThat(b.sh("cat " + TANK + "/kept")).isEqualTo("kept\n");
     }

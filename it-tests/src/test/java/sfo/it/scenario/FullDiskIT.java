@@ -35,7 +35,7 @@ class FullDiskIT extends Scenario {
         return Files.exists(b.data().resolve("reserve"));
     }
 
-    /** Writes files of this size until the disk is full. If the agent frees its reserve first, that space is left to it. */
+    /** Writes files of this size until the disk is full, or until the agent frees its reserved space. */
     private void fill(int bytes) {
         until("the agent has a reserve", this::hasReserve);
         try {

@@ -156,7 +156,10 @@ class HandOverIT extends Scenario {
         embedded().assertServes(b, "right after the undo");
     }
 
-    /** The giver cannot tell this from a receiver that was cut off and acknowledged writes alone. */
+    /**
+     * The operator must confirm, because a dead receiver looks the same as a partitioned one that has acknowledged
+     * writes.
+     */
     @Test
     void giverServesAgainWhenTheOperatorConfirmsADeadReceiver() {
         a.failStep("nfs-server", "apply before hang-ms 20000");

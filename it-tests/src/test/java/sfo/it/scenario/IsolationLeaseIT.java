@@ -47,7 +47,10 @@ class IsolationLeaseIT extends Scenario {
         assertThat(a.sh("ip -n sfo-demo -br link show fo0")).contains("LOWER_UP");
     }
 
-    /** An agent that returns before the others miss it is removed from the cluster a moment later. */
+    /**
+     * Heals the network once b has noticed that a is unreachable. If a returned sooner, the cluster would remove it a
+     * moment later.
+     */
     static void reconnect(Cluster cluster) {
         int all = cluster.nodes().size();
         cluster.node("b").sfo.await("a is unreachable", status -> status.membersUp() < all);

@@ -130,7 +130,7 @@ class PartitionsIT extends Scenario {
                 "one appliance serves; " + outcome,
                 () -> a.sfo.status().serves() != b.sfo.status().serves());
         writer.awaitWrites(10);
-        // First b, then a, and b again if a could not reach the gateway.
+        // At most three owners in turn: b, then a, and b again if a could not reach the gateway.
         assertThat(watch.turns()).as(outcome).hasSizeLessThanOrEqualTo(3);
         if (b.sfo.status().serves()) {
             cluster.failBack(b);

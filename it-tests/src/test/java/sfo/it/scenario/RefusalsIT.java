@@ -71,7 +71,7 @@ class RefusalsIT extends Scenario {
         embedded().world.cutLink("b", World.SWITCH);
         a.cutPower();
         Reply reply = refused(b, "failover demo");
-        // Without that proof, a replica that has lost its primary does not count as up to date either.
+        // MIRROR-BEHIND is allowed too: without proof that a is down, the replica does not count as up to date.
         assertThat(reply.codes()).contains("DEATH-UNPROVED").isSubsetOf("DEATH-UNPROVED", "MIRROR-BEHIND");
         assertThat(reply.channels("PROVES_NOTHING")).contains("failover address " + ADDRESS);
         assertThat(reply.channels("SILENT")).isEmpty();

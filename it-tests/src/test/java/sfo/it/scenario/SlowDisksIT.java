@@ -13,7 +13,7 @@ import sfo.ops.api.Call;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** Disks that work, but take their time. */
+/** Disks that are healthy but slow to respond. */
 @HostTest
 @LongTest
 @Execution(CONCURRENT)
@@ -23,7 +23,7 @@ class SlowDisksIT extends Scenario {
         create(localServers().disks(160));
         cluster.real().lab.enableHttp();
         cluster.serve();
-        // A restart saves waiting ten minutes for the write probe to pause.
+        // Restart the agent instead of waiting ten minutes for the write probe to pause.
         a.stopAgent();
         a.disk().hang();
 

@@ -131,7 +131,10 @@ class SimulationTest {
         assertThat(tally.automaticFailovers()).as("%s", tally).isGreaterThan(schedules / 4);
     }
 
-    /** Among them: maintenance during an automatic failover, a superseded giver, a clock set back, and moves with a spare. */
+    /**
+     * Regression seeds. They cover maintenance during an automatic failover, a superseded giver, a clock set back, and
+     * moves with a spare, among other cases.
+     */
     @ParameterizedTest
     @ValueSource(
             longs = {

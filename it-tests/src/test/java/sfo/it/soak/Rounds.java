@@ -127,7 +127,10 @@ final class Rounds {
                 : Map.of("agent", Usage.of(b.local().pid()));
     }
 
-    /** Connections that a had open when it lost power take a while to time out. */
+    /**
+     * Polls until nothing looks leaked, because the connections of appliance a take a while to time out after its power
+     * cut.
+     */
     private void findLeaks(NavigableMap<String, NavigableSet<String>> settled) throws IOException {
         long deadline = System.nanoTime() + Duration.ofSeconds(45).toNanos();
         do {

@@ -72,14 +72,14 @@ public final class Capture implements AutoCloseable {
         }
     }
 
-    /** What was seen until now. */
+    /** The frames captured so far. */
     public List<String> lines() {
         synchronized (lines) {
             return List.copyOf(lines);
         }
     }
 
-    /** What was seen coming in from an appliance. */
+    /** The captured frames that an appliance has sent. */
     public List<String> from(String appliance) {
         if (!process.isAlive()) {
             throw new IllegalStateException("tcpdump has exited, so the capture is incomplete");

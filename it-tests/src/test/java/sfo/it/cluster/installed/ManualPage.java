@@ -90,7 +90,7 @@ public final class ManualPage {
         throw new AssertionError("the page has no further step with: " + last);
     }
 
-    /** Installations are slow, and independent of one another. */
+    /** Runs the leading {@code apt install} steps in parallel, because they are slow and independent. */
     private void installTogether(Cluster cluster, Shell client) {
         List<Step> installations = remaining.stream()
                 .takeWhile(step -> step.command().startsWith("apt install"))

@@ -25,7 +25,10 @@ import sfo.it.harness.Faults;
 public class MachineNode extends Node implements MachineShell {
     private static final int MEMORY_MEBIBYTES = 768;
 
-    /** The first network namespace of a boot leaves a mount behind, which a dump would blame on the agent. */
+    /**
+     * The boot script. It creates and deletes a network namespace, because the first one leaves a mount behind, which a
+     * host dump would blame on the agent.
+     */
     private static final String PREPARE = """
             modprobe -a ext4 fuse macvlan loop drbd dm-mod
             mount --mkdir -t ext4 /dev/ubda "$0/data"
