@@ -13,7 +13,9 @@ import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.Overrides;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
+import sfo.agent.rules.definition.DefinitionRules;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Nic;
@@ -84,12 +86,21 @@ public final class MembersCommands {
                                 appliance,
                                 oneOf(operations().appliance().appliances()));
                     });
-            if (!session().confirmed(question, yes)) {
-                return Session.unchanged();
-            }
             Requests.MembersChange change =
                     new Requests.MembersChange(name, out, in, nics, backing, Optional.ofNullable(override), wipes());
-            return follow("change", name, news -> operations().groups().changeMembers(change, operator(), news));
+            String options = in.isEmpty() || in.equals(out) ? "" : DefinitionRules.backingOptions(known(group), change);
+            String inherited = options.isEmpty()
+                    ? ""
+                    : in.orElseThrow() + " would use another appliance's DRBD device names; to name its own, add:"
+                            + options + "\n";
+            if (!session().confirmed(inherited + question, yes)) {
+                return Session.unchanged();
+            }
+            Answer answer =
+                    follow("change", name, news -> operations().groups().changeMembers(change, operator(), news));
+            return answer.exit() == ExitCode.DONE
+                    ? answer
+                    : new Answer(answer.exit(), inherited + answer.text(), answer.reasons(), answer.body());
         }
     }
 
@@ -101,8 +112,8 @@ public final class MembersCommands {
         @Option(
                 names = "--backing",
                 paramLabel = "VOLUME=PATH",
-                description = "The backing device or file for a volume's replica on the new member. Required for"
-                        + " managed DRBD, unless a member is rebuilt. Default: a file that the agent creates.")
+                description = "The backing device or file for a volume's replica on the new member. Default: a file"
+                        + " that the agent creates; for managed DRBD, the device name of the predecessor or the home.")
         List<String> backing = new ArrayList<>();
 
         @Option(

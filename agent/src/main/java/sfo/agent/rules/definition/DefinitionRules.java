@@ -295,15 +295,16 @@ public final class DefinitionRules {
                     "an appliance that is not a witness; first run: sfo group set " + d.name() + " --no-witness " + in);
         }
         needKnownParts(d, c);
-        // Require explicit devices, because another appliance's device name may refer to any disk on the new member.
+        // An inherited device name may denote any disk. It is accepted as in earlier releases, but a spare's is never
+        // erased.
         String missing = backingOptions(d, c);
-        if (!missing.isEmpty()) {
+        if (!missing.isEmpty() && c.wipe() && c.out().isEmpty()) {
             throw new Invalid("member", in, "a block device on " + in + " for each DRBD volume; add:" + missing);
         }
     }
 
-    /** The options that a new member still needs, each after a space. */
-    private static String backingOptions(GroupDefinition d, Requests.MembersChange c) {
+    /** The options with which a new member would name its own DRBD devices, each after a space. */
+    public static String backingOptions(GroupDefinition d, Requests.MembersChange c) {
         return d.volumes().stream()
                 .filter(volume ->
                         volume.managedDrbd().isPresent() && !c.backing().containsKey(volume.name()))

@@ -66,13 +66,20 @@ class ManagedDrbdRulesTest {
     }
 
     @Test
-    void onlyARebuiltMemberKeepsADevicePath() {
-        for (Optional<String> out : List.of(Optional.<String>empty(), Optional.of("b"))) {
-            var change =
-                    new Requests.MembersChange("files", out, Optional.of("c"), Map.of(), Map.of(), Optional.empty());
-            assertThatThrownBy(() -> DefinitionRules.withMembers(group(), change, "a"))
-                    .hasMessageContaining("--backing tank=");
-        }
+    void aNewMemberInheritsADevicePathUnlessASpareIsErased() {
+        var replace = new Requests.MembersChange(
+                "files", Optional.of("b"), Optional.of("c"), Map.of(), Map.of(), Optional.empty());
+        assertThat(DefinitionRules.withMembers(group(), replace, "a")
+                        .volumes()
+                        .get(0)
+                        .managedDrbd()
+                        .orElseThrow()
+                        .devices())
+                .isEqualTo(Map.of("a", "/dev/sdb", "c", "/dev/sdc"));
+        var erase = new Requests.MembersChange(
+                "files", Optional.empty(), Optional.of("c"), Map.of(), Map.of(), Optional.empty(), true);
+        assertThatThrownBy(() -> DefinitionRules.withMembers(group(), erase, "a"))
+                .hasMessageContaining("--backing tank=");
         var rebuild = new Requests.MembersChange(
                 "files", Optional.of("b"), Optional.of("b"), Map.of(), Map.of(), Optional.empty());
         assertThat(DefinitionRules.withRebuilt(group(), rebuild).volumes()).isEqualTo(group().volumes());
@@ -90,7 +97,9 @@ class ManagedDrbdRulesTest {
         var joining = new Requests.MembersChange(
                 "files", Optional.empty(), Optional.of("c"), Map.of(), Map.of("tank", "/dev/sdx"), Optional.empty());
         GroupDefinition three = DefinitionRules.withMembers(group(), joining, "a");
-        assertThat(three.volumes().get(0).managedDrbd().orElseThrow().devices()).containsOnlyKeys("a", "b", "c");
+        assertThat(three.volumes().get(0).managedDrbd().orElseThrow().devices())
+                .containsOnlyKeys("a", "b", "c")
+                .containsEntry("c", "/dev/sdx");
         assertThat(three.on(three.terms().of("a", List.of("a", "c")))
                         .volumes()
                         .get(0)
