@@ -27,6 +27,8 @@ import sfo.protocol.control.Frame;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Nic;
+import sfo.protocol.model.SnapshotName;
 import sfo.protocol.peer.Hello;
 import sfo.protocol.peer.JoinRequest;
 
@@ -50,6 +52,8 @@ public final class Fuzz {
             Map.entry(
                     "restore-mark",
                     new Target(input -> Json.read(text(input), RestoreMark.class), UncheckedIOException.class)),
+            Map.entry("snapshot-name", new Target(Fuzz::snapshotName, IOException.class)),
+            Map.entry("nic", new Target(input -> Nic.parse(text(input)), Invalid.class)),
             Map.entry("claim", new Target(FileParsers::claim, HostException.class)),
             Map.entry("mirror-record", new Target(FileParsers::mirrorRecord, HostException.class)),
             Map.entry("backup", new Target(BackupFuzzing::read, BadBackup.class)),
@@ -129,6 +133,12 @@ public final class Fuzz {
         frame.texts(Frame.ARGV);
         if (!Frame.read(frame.line()).line().equals(frame.line())) {
             throw new AssertionError("the frame changes when it is sent: " + frame);
+        }
+    }
+
+    private static void snapshotName(byte[] input) throws IOException {
+        if (SnapshotName.parse(text(input)).isEmpty()) {
+            throw new IOException("not the name of one of our snapshots");
         }
     }
 }
