@@ -35,8 +35,8 @@ public final class OperationTables {
         }
         String heading = "Plan " + view.hash() + ": " + what + " in about " + Render.millis(view.estimatedMillis())
                 + view.fence()
-                        .map(agent ->
-                                "\nFirst, " + plan.from() + " is fenced with " + agent + " and must be confirmed off.")
+                        .map(agent -> "\nFirst, " + plan.from() + " is fenced with " + agent
+                                + " and must be confirmed off, unless a lease has stopped it.")
                         .orElse("");
         List<String> ids = plan.steps().stream().map(Step::id).toList();
         Table table = undo
