@@ -32,7 +32,7 @@ public final class SnapServices {
         return NAME.matcher(snapshot).matches();
     }
 
-    /** The part of such a name that sorts by time. */
+    /** The part of a snapshot's name that sorts by time. */
     public static String time(String snapshot) {
         return snapshot.substring(snapshot.length() - "2026-11-22T030000.000Z".length());
     }

@@ -185,7 +185,9 @@ public final class SagaRules {
         }
         if (state.back() || !in.sameBoot()) {
             state.marked(Mark.UNDOING).forEach(step -> t.act(new SagaEffect.Revert(step, 0)));
-            // Turn back before failing the interrupted steps, so that the state records whether one was opening.
+            // Start the rollback before marking the interrupted steps as failed. That event records whether an
+            // interface
+            // was being opened.
             if (!state.back()) {
                 t.turnBack("this appliance rebooted during the operation");
             }

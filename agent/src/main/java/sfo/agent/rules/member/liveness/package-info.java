@@ -1,4 +1,4 @@
-/** Tracks whether each peer responds, is silent or has been proved down. Knows no other machine. */
+/** Tracks whether each peer responds, is silent or has been proved down. Depends on no other state machine. */
 @NullMarked
 package sfo.agent.rules.member.liveness;
 

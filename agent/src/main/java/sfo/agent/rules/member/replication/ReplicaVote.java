@@ -173,8 +173,9 @@ public final class ReplicaVote {
         if (held && ((isOwn() && record().names(standby)) || confirms(standby, primaries))) {
             issue(standby, true);
         } else if (!held || !record().names(context.self())) {
-            // Skipped on the receiver of a handover while its links hold writes, so that the giver can still take the
-            // group back.
+            // Mark the standby's replicas as outdated. The receiver of a handover does not while it holds writes,
+            // because
+            // the giver could then no longer take the group back.
             issue("", enforced);
         }
     }
