@@ -30,6 +30,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.RecordWriter;
+import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
@@ -533,7 +534,7 @@ class MirrorLinkTest extends Sandbox {
         partWays();
         Path alone = Files.copy(pair.image("a"), dir.resolve("alone"));
 
-        pair.mirror(pair.b, pair.a, volume, SECOND);
+        mirrorAfterTheSplitBrainCopy();
         Path kept = pair.image("a").resolveSibling("v1.kept-" + FIRST.tag());
         assertThat(pair.a.state(volume).detail()).contains(kept.toString());
         assertThat(Files.mismatch(kept, alone)).isEqualTo(-1);
@@ -544,6 +545,20 @@ class MirrorLinkTest extends Sandbox {
         assertThat(pair.a.state(volume).detail()).contains(kept.toString());
         Files.delete(kept);
         assertThat(pair.a.state(volume).detail()).doesNotContain("kept", "split-brain copy");
+    }
+
+    /** The replica refuses while it saves its copy in the background. The agent then asks again, and so does this. */
+    private void mirrorAfterTheSplitBrainCopy() throws HostException {
+        try {
+            pair.mirror(pair.b, pair.a, volume, SECOND);
+        } catch (HostException refusal) {
+            SplitBrainCopy copy = pair.a.side().kept();
+            if (copy == null || copy.failed()) {
+                throw refusal;
+            }
+            until(() -> copy.progress().isEmpty());
+            pair.mirror(pair.b, pair.a, volume, SECOND);
+        }
     }
 
     /** Returns the directory for the split-brain copy. */
@@ -576,7 +591,7 @@ class MirrorLinkTest extends Sandbox {
                 .hasMessageContaining("200 MiB are free there, and 448 MiB are needed");
         assertThat(pair.a.state(volume).sync()).isEqualTo(Sync.SOLO);
         run("mount", "-o", "remount,size=500m", images);
-        pair.mirror(pair.b, pair.a, volume, SECOND);
+        mirrorAfterTheSplitBrainCopy();
         Path kept = images.resolve("v1.kept-" + FIRST.tag());
         Path mounted = Files.createDirectories(dir.resolve("kept"));
         run("mount", "-o", "loop", kept, mounted);
