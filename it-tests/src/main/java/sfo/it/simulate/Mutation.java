@@ -229,21 +229,6 @@ enum Mutation {
         boolean volumesGuarded() {
             return false;
         }
-
-        private List<MirrorState> replicating(List<MirrorState> states) {
-            return states.stream()
-                    .map(s -> new MirrorState(
-                            s.group(),
-                            s.volume(),
-                            s.role() == Role.PRIMARY ? Role.PRIMARY : Role.SECONDARY,
-                            s.claim(),
-                            Sync.REPLICATING,
-                            s.since(),
-                            0,
-                            s.link(),
-                            ""))
-                    .toList();
-        }
     }),
     /** Keeps the claim after a failover is rolled back. */
     LET_A_ROLLED_BACK_CLAIM_STAND(new Rules() {
@@ -693,7 +678,13 @@ enum Mutation {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Memory seen = input instanceof Input.ReceiverProbed
-                    ? super.member(me, state, memory, now, new Input.Mirrors(List.of()))
+                    ? super.member(
+                                    me,
+                                    state,
+                                    memory,
+                                    now,
+                                    new Input.Mirrors(
+                                            replicating(memory.replicas().states())))
                             .memory()
                     : memory;
             return super.member(me, state, seen, now, input);
@@ -911,5 +902,20 @@ enum Mutation {
         List<GroupEvent> events = new ArrayList<>(first.events());
         events.addAll(second.events());
         return new Decision(second.memory(), events, effects);
+    }
+
+    private static List<MirrorState> replicating(List<MirrorState> states) {
+        return states.stream()
+                .map(s -> new MirrorState(
+                        s.group(),
+                        s.volume(),
+                        s.role() == Role.PRIMARY ? Role.PRIMARY : Role.SECONDARY,
+                        s.claim(),
+                        Sync.REPLICATING,
+                        s.since(),
+                        0,
+                        s.link(),
+                        ""))
+                .toList();
     }
 }
