@@ -80,12 +80,15 @@ public final class Simulate implements Callable<Integer> {
         Tally tally = new Tally();
         Optional<Simulation.Result> failed = Simulation.search(rules, seed, seeds, tally);
         if (failed.isPresent()) {
-            print(Simulation.shrink(rules, failed.get()));
-            System.out.println("seed " + failed.get().seed() + ": "
+            String summary = "seed " + failed.get().seed() + ": "
                     + failed.get().violation().orElseThrow().getMessage()
                     + "; again: it-tests/bin/simulate --seeds 1 --seed "
                     + failed.get().seed()
-                    + defect.map(mutation -> " --break " + mutation).orElse(""));
+                    + defect.map(mutation -> " --break " + mutation).orElse("");
+            // Printed first as well, because minimising takes a while and its output is long.
+            System.out.println(summary);
+            print(Simulation.shrink(rules, failed.get()));
+            System.out.println(summary);
             return 1;
         }
         System.out.printf(

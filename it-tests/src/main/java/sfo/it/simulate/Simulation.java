@@ -451,14 +451,13 @@ final class Simulation {
         boolean shorter = true;
         while (shorter) {
             shorter = false;
-            for (int i = 0; i < shortest.actions().size(); i++) {
+            for (int i = shortest.actions().size() - 1; i >= 0; i--) {
                 List<Action> less = new ArrayList<>(shortest.actions());
                 less.remove(i);
                 Result again = run(rules, shortest.seed(), shortest.members(), List.copyOf(less));
                 if (again.violation().filter(v -> v.invariant.equals(invariant)).isPresent()) {
                     shortest = again;
                     shorter = true;
-                    break;
                 }
             }
         }
