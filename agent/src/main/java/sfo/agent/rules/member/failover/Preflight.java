@@ -41,6 +41,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage.Propose.Basis;
 
 /** The checks before a failover, which {@code sfo check} and {@code sfo plan} share. */
@@ -349,6 +350,23 @@ public final class Preflight {
                 .toList();
     }
 
+    /**
+     * A response that arrived during a check's probes, and for which a failover would be refused. A check probes only an
+     * appliance that has fallen silent, so any earlier response is older than the limit.
+     */
+    private Optional<Reason> lateResponse(Assessment assessment) {
+        String from = assessment.from();
+        Duration limit = Timings.SILENT.minus(Timings.HEARTBEAT);
+        return assessment
+                .dossier()
+                .flatMap(probed -> isStoppedByLease(assessment, Duration.ZERO)
+                        ? liveness.lastMessage(from)
+                        : liveness.lastResponse(from))
+                .filter(response -> response.age(context.now().nanos()).compareTo(limit) < 0)
+                .map(response -> ReasonCode.PEER_ALIVE.blocks(
+                        from + " responded during the checks", "to check again, run: sfo check " + context.group()));
+    }
+
     private Reason heldHere() {
         return ReasonCode.HELD_HERE.blocks(
                 "the latest claim known to " + context.self() + " is its own ("
@@ -372,6 +390,7 @@ public final class Preflight {
             List<Reason> all = Stream.of(
                             notAdmitted().stream(),
                             besideLease(assessment, reasons).stream(),
+                            lateResponse(assessment).filter(any -> !ReasonCode.PEER_ALIVE.isIn(reasons)).stream(),
                             missingVotes(assessment).filter(any -> !context.ownsClaim()).stream())
                     .flatMap(part -> part)
                     .toList();

@@ -133,6 +133,23 @@ class FailoverMachineTest {
     }
 
     @Test
+    void checkIsRefusedIfThePeerRespondsDuringItsProbes() {
+        OneMember b = b().wants(new OperatorRequest.Check());
+        b.at(200).hears(new GroupMessage.AskDefinition("a", "files"));
+        Input assessed =
+                new Input.Assessed("w", new OperatorRequest.Check(), Optional.of(found(Optional.of(DEAD))), "");
+        assertThat(b.at(450).on(assessed).answer().reasons())
+                .extracting(Reason::code)
+                .containsExactly("PEER-ALIVE");
+        assertThat(b.at(3_500)
+                        .wants(new OperatorRequest.Check())
+                        .on(assessed)
+                        .answer()
+                        .exit())
+                .isEqualTo(ExitCode.DONE);
+    }
+
+    @Test
     void refusesCheckAndFailoverWhenAssessmentFails() {
         OneMember b = b().wants(new OperatorRequest.Check())
                 .on(new Input.Assessed("w", new OperatorRequest.Check(), Optional.empty(), "ip hangs"));
