@@ -75,6 +75,8 @@ class MembershipIT extends Scenario {
         long uid = startBoth().uid();
         b.freeze();
         awaitMembers("a=up b=unreachable", a);
+        TestAgent.tell(a, "down-while-heard b");
+        awaitLog(a, "obeyed [down-while-heard, b]");
         b.thaw();
         awaitMembers(BOTH_UP, a, b);
         assertThat(a.log() + b.log()).doesNotContain(RESTART);

@@ -67,6 +67,9 @@ public record GroupEnvironment(
         /** Records that a message from the given appliance has arrived through the cluster's transport. */
         default void heardDirectly(String appliance) {}
 
+        /** A message from the appliance arrived over the storage network. */
+        default void heardByDetour(String appliance) {}
+
         /** Sends a hello to every peer. Each group receives the answers. */
         default void sayHello() {}
 

@@ -178,7 +178,10 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                     around.peers().heardDirectly(message.from());
                     return groupMessage(known, message);
                 })
-                .onCommand(Relayed.class, (known, c) -> groupMessage(known, c.message()))
+                .onCommand(Relayed.class, (known, c) -> {
+                    around.peers().heardByDetour(c.message().from());
+                    return groupMessage(known, c.message());
+                })
                 .onCommand(AskReplica.class, (known, c) -> Effect().none().thenRun(s -> askReplica(c)))
                 .onCommand(
                         MirrorMessage.ReplicaCreated.class,

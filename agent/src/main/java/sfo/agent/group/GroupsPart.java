@@ -229,8 +229,14 @@ public final class GroupsPart implements Part {
         }
 
         @Override
+        public void heardByDetour(String appliance) {
+            agent.hellos().heard(appliance);
+        }
+
+        @Override
         public void heardDirectly(String appliance) {
             detour.heardDirectly(appliance);
+            agent.hellos().heard(appliance);
         }
 
         @Override

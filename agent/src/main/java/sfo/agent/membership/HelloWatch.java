@@ -18,6 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.config.load.Settings;
+import sfo.protocol.model.Timings;
 import sfo.protocol.peer.Hello;
 
 /** Polls every peer's hello endpoint for the life of the JVM, and keeps the latest results. */
@@ -52,6 +53,7 @@ public final class HelloWatch implements AutoCloseable {
     private final HelloClient client;
     private final Map<String, Sighting> latest = new ConcurrentHashMap<>();
     private final Map<String, PeerResponse> lastSeen = new ConcurrentHashMap<>();
+    private final Map<String, Long> heardAt = new ConcurrentHashMap<>();
     private final Map<String, Boolean> underWay = new ConcurrentHashMap<>();
     private final List<Consumer<Sighting>> listeners = new CopyOnWriteArrayList<>();
     private final ScheduledThreadPoolExecutor clock;
@@ -100,13 +102,26 @@ public final class HelloWatch implements AutoCloseable {
         listeners.remove(listener);
     }
 
-    /** An appliance's last response on any channel that reports here. */
+    /** An appliance's last response to a hello. */
     public Optional<PeerResponse> lastSeen(String appliance) {
         return Optional.ofNullable(lastSeen.get(appliance));
     }
 
-    /** Records a response that arrived on another channel. */
-    public void seen(String appliance) {
+    /** Records a group's message from an appliance, on either network. */
+    public void heard(String appliance) {
+        heardAt.put(appliance, System.nanoTime());
+    }
+
+    /**
+     * Whether an appliance's messages are arriving. The cluster may call it unreachable all the same: its failure
+     * detector lags by many seconds, and does not use the storage network.
+     */
+    public boolean isHeard(String appliance) {
+        Long at = heardAt.get(appliance);
+        return at != null && System.nanoTime() - at < Timings.SILENT.toNanos();
+    }
+
+    private void seen(String appliance) {
         lastSeen.put(appliance, new PeerResponse(Instant.now(), System.nanoTime()));
     }
 

@@ -157,8 +157,10 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
             return;
         }
         Long asked = toDown.remove(member.uniqueAddress());
-        // Ignore an old request: the member must have returned in between.
-        boolean failedOver = asked != null && System.nanoTime() - asked < UNREACHABLE_WITHIN.toNanos();
+        // A member that has returned stays: removing it would restart its actors. An old request implies a return, too.
+        boolean failedOver = asked != null
+                && System.nanoTime() - asked < UNREACHABLE_WITHIN.toNanos()
+                && !hellos.isHeard(name(member.address()));
         // Also remove a member at an appliance's former address. It never returns, and would keep all others from
         // joining.
         boolean formerAddress = !names.containsKey(member.address().toString());

@@ -87,6 +87,10 @@ public final class TestAgent implements Part {
     private void obey(List<String> words) {
         AgentContext context = Objects.requireNonNull(agent);
         switch (words.get(0)) {
+            case "down-while-heard" -> {
+                context.hellos().heard(words.get(1));
+                context.membership().tell(new Membership.DownAppliance(words.get(1)));
+            }
             case "down" -> context.membership().tell(new Membership.DownAppliance(words.get(1)));
             case "saga" -> sagaIsOpen = words.get(1).equals("open");
             case "say" ->

@@ -10,6 +10,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Switch;
 import sfo.it.harness.Reply;
 import sfo.testing.LongTest;
 
@@ -52,6 +53,17 @@ class NetworkFaultsIT extends Scenario {
         b.sfo.follow(refusal, "NIC-UNUSABLE");
         b.sfo.must("failover demo --accept-loss");
         assertLetterServed(cluster);
+    }
+
+    @Test
+    @Execution(CONCURRENT)
+    void memberThatIsHeardOnlyOnTheStorageNetworkTakesPartInAChange() {
+        serve(realServers().nodes("a", "b", "w").group("--lease 5"));
+        lan().block(b, Switch.front(b), Switch.front(a));
+        a.sfo.await(
+                "the cluster misses b",
+                status -> status.json().at("/members/1/state").asText().equals("unreachable"));
+        a.sfo.must("group set demo --auto-failover on");
     }
 
     @Test

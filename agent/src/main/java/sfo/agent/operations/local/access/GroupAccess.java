@@ -84,6 +84,17 @@ public final class GroupAccess {
         return agent.members().exceptionally(restarting -> List.of());
     }
 
+    /** The peers that a command need not wait for: the cluster misses them, and no message of theirs arrives. */
+    public CompletionStage<List<String>> silentPeers() {
+        return members()
+                .thenApply(members -> members.stream()
+                        .filter(member -> !member.self()
+                                && List.of("unreachable", "down", "absent").contains(member.state()))
+                        .map(Views.MemberView::appliance)
+                        .filter(peer -> !agent.hellos().isHeard(peer))
+                        .toList());
+    }
+
     /** The appliances for which this one has a fence device. */
     List<String> fenceable() {
         return agent.settings().fenceable();

@@ -84,13 +84,9 @@ public final class PrerequisiteChecks {
     }
 
     private CompletionStage<List<String>> reachable(List<String> appliances) {
-        return access.members().thenApply(members -> {
-            List<String> reachable = new ArrayList<>(appliances);
-            members.stream()
-                    .filter(member -> !member.self()
-                            && List.of("unreachable", "down", "absent").contains(member.state()))
-                    .forEach(member -> reachable.remove(member.appliance()));
-            return reachable;
-        });
+        return access.silentPeers()
+                .thenApply(silent -> appliances.stream()
+                        .filter(appliance -> !silent.contains(appliance))
+                        .toList());
     }
 }

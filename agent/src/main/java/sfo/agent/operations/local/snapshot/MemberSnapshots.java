@@ -17,7 +17,6 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.VolumeSnapshots;
 import sfo.protocol.control.SnapshotView;
-import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -33,11 +32,7 @@ record MemberSnapshots(GroupsPart part, GroupAccess access, LocalPeers peers) {
         boolean images = group.volume(volume)
                 .filter(found -> !AutoRules.hasChecksums(found) && found.hasManagedMirror())
                 .isPresent();
-        List<String> silent = access.members().toCompletableFuture().join().stream()
-                .filter(member -> !member.self()
-                        && List.of("unreachable", "down", "absent").contains(member.state()))
-                .map(Views.MemberView::appliance)
-                .toList();
+        List<String> silent = access.silentPeers().toCompletableFuture().join();
         List<SnapshotView> found = new ArrayList<>();
         List<Reason> missing = new ArrayList<>();
         for (String member : images ? group.members() : List.of(active)) {
