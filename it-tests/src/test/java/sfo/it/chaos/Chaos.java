@@ -13,7 +13,6 @@ import sfo.it.cluster.machine.FenceDevices;
 import sfo.it.cluster.machine.LeaseModules;
 import sfo.it.release.Release;
 import sfo.protocol.model.Engine;
-import sfo.testing.Released;
 
 /** The main class of {@code it-tests/bin/chaos}, which has checked the arguments. */
 public final class Chaos {
@@ -57,7 +56,7 @@ public final class Chaos {
                 Path.of("target", "chaos", engine.word() + "-" + method + "-" + seed + "-" + first));
         try (Cluster cluster = spec(engine, fencing).create()) {
             if (first == 0) {
-                Release.build(Released.V0_1_0).install(cluster);
+                Release.build(Release.NEWEST).install(cluster);
             }
             try (Run run = new Run(cluster, directory)) {
                 long begin = System.nanoTime();

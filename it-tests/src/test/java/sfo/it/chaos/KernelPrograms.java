@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.client.KernelClient;
@@ -56,6 +57,14 @@ final class KernelPrograms {
                 .filter(program -> program.log().firstAfter(nanos).isEmpty())
                 .map(program -> program.name()
                         + program.log().lastError().map(": "::concat).orElse(""))
+                .toList();
+    }
+
+    /** The latest error of each program that has had one. */
+    List<String> errors() {
+        return Stream.concat(onShares.stream(), Stream.of(onLun))
+                .map(RunningClient::workload)
+                .flatMap(program -> program.log().lastError().map(error -> program.name() + ": " + error).stream())
                 .toList();
     }
 

@@ -62,9 +62,17 @@ final class Run implements AutoCloseable {
         recovery = new Recovery(cluster, injector, history);
     }
 
-    /** Upgrades the appliances in the manual's order: the active one last. */
+    /**
+     * Upgrades the appliances as the manual says: under a longer lease, and the active one last. The group must stay where it
+     * is, and no program on a kernel client may see an error.
+     */
     boolean upgrade(long seed) throws InterruptedException {
         long begin = System.currentTimeMillis();
+        Status before = active.sfo.status();
+        int lease = before.group().at("/definition/lease/seconds").asInt();
+        if (lease > 0) {
+            active.sfo.must("group set demo -y --lease 120");
+        }
         for (String appliance : seed % 2 == 0 ? List.of("b", "w", "a") : List.of("w", "b", "a")) {
             Node node = cluster.node(appliance);
             node.stopAgent();
@@ -72,6 +80,19 @@ final class Run implements AutoCloseable {
             node.start();
             cluster.awaitAllUp();
             awaitService(PROMISED, true, "the upgrade of " + appliance);
+        }
+        List<String> disturbed = new ArrayList<>(clients.kernel.errors());
+        if (active.sfo.status().generation() != before.generation()) {
+            disturbed.add("the group was taken over");
+        }
+        if (!disturbed.isEmpty()) {
+            history.add(
+                    begin, "schedule", "recovery", "", "during the upgrade: " + String.join("; ", disturbed), false);
+            return false;
+        }
+        if (lease > 0) {
+            cluster.awaitReady(active);
+            active.sfo.must("group set demo -y --lease " + lease);
         }
         boolean ready = recover(RECOVERY);
         history.add(begin, "schedule", "episode", "0", "upgrade", ready);

@@ -13,7 +13,7 @@ import sfo.testing.Released;
 
 /** A built checkout of a released commit. */
 public record Release(Path checkout) {
-    static final Released NEWEST = Collections.max(List.of(Released.values()));
+    public static final Released NEWEST = Collections.max(List.of(Released.values()));
 
     static Stream<Released> older() {
         return Stream.of(Released.values()).filter(released -> released != NEWEST);
