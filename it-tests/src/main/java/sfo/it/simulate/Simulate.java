@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
         description =
                 "Runs the decisions of groups of appliances under random schedules, and checks the invariants I1 to I4 and I6 to I8.",
         mixinStandardHelpOptions = true,
-        exitCodeList = {"0:everything held", "1:something did not", "2:wrong words"})
+        exitCodeList = {"0:every invariant held", "1:an invariant was violated", "2:usage error"})
 public final class Simulate implements Callable<Integer> {
     @Option(names = "--seeds", paramLabel = "N", description = "how many schedules; 1000 by default")
     private int seeds = 1000;
@@ -24,7 +24,7 @@ public final class Simulate implements Callable<Integer> {
     @Option(
             names = "--seed",
             paramLabel = "S",
-            description = "the first; with --seeds 1 its story is told. Seeds from " + World.FIRST_WITH_MOVES
+            description = "the first seed; --seeds 1 prints its events. Seeds from " + World.FIRST_WITH_MOVES
                     + " on add planned moves, from " + World.FIRST_WITH_SPARES + " on have spares, and from "
                     + World.FIRST_AUTOMATIC + " on fail over automatically. Add " + World.WITH_UNITS_AND_DRILLS
                     + " to the last two for units and drills. From " + World.FIRST_INTERRUPTED
