@@ -33,7 +33,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         STOP_AGENT,
         /** Stops the agent as a system shutdown does, and then cuts the power. */
         SHUT_DOWN,
-        /** The appliance runs a release that knows nothing of orderly stops. */
+        /** Makes the appliance run an older release that does not support orderly stops. */
         OLDER_AGENT,
         START_AGENT,
         FREEZE,
@@ -153,7 +153,8 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             at += random.nextInt(5) == 0 ? 12_000 + random.nextInt(20_000) : random.nextInt(4_000);
             Kind kind = WEIGHTED_KINDS.get(random.nextInt(WEIGHTED_KINDS.size()));
             if (kind == Kind.LOSE_JOURNAL && all.stream().anyMatch(a -> a.kind() == Kind.LOSE_JOURNAL)) {
-                kind = Kind.POWER_CUT; // The invariants do not cover two lost journals.
+                // Cut the power instead, because the invariants do not hold if two journals are lost.
+                kind = Kind.POWER_CUT;
             }
             int node = random.nextInt(nodes);
             int other = (node + 1 + random.nextInt(nodes - 1)) % nodes;
@@ -491,7 +492,10 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** Units change shortly before other events. Some schedules then last long enough for a drill to become overdue. */
+    /**
+     * Adds changes of the systemd units shortly before other events. Some schedules then last long enough for a drill
+     * to become overdue.
+     */
     static List<Action> withUnitChanges(Random random, List<Action> schedule) {
         List<Action> all = new ArrayList<>(schedule);
         for (Action next : schedule) {
@@ -505,7 +509,10 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** Soon after the mirror may have broken, a clock is set back by about as long as a failover takes. */
+    /**
+     * Adds an action that sets a clock back soon after each network cut, which may have broken the mirror. The clock
+     * goes back by about the duration of a failover.
+     */
     static List<Action> withClocksSetBack(Random random, List<Action> schedule, int nodes) {
         List<Action> all = new ArrayList<>(schedule);
         for (Action cut : schedule) {

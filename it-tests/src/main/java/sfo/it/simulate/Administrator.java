@@ -27,7 +27,10 @@ import sfo.protocol.model.ReasonCode;
 final class Administrator {
     private static final long ANSWER_LIMIT = 200_000;
     private static final Pattern SUGGESTION = Pattern.compile("(?:\\bon ([a-z]),? )?run: sfo ([^;\\n]+)");
-    /** Commands that only show something, and those for backups and disks, which the simulator does not model. */
+    /**
+     * Suggested commands that are skipped: read-only commands, and backup and disk commands, which the simulator does
+     * not model.
+     */
     private static final Pattern NOT_TYPED =
             Pattern.compile("(status|members|history|cdp|backup|group show|group replace)\\b.*");
 
@@ -87,7 +90,10 @@ final class Administrator {
         world.runUntil(world.now() + millis);
     }
 
-    /** The commands that this appliance's status suggests, and those of a check that it suggests. */
+    /**
+     * The commands that this appliance's status suggests. If it suggests a check while the active appliance is silent,
+     * runs the check and uses its suggestions instead.
+     */
     List<Command> advice(Participant participant) {
         Views.GroupView status = GroupViews.view(participant.status(), participant.name);
         String text = status.waiting() + "\n" + FailoverOutlook.of(status, participant.name, Optional.empty());

@@ -49,9 +49,10 @@ final class Advice {
     }
 
     /**
-     * An alert suggests a failover if the active appliance is silent and {@code sfo check} predicts that it would proceed.
+     * Fails if a manual failover from a silent appliance is refused although {@code sfo check} would pass. This matters
+     * because an alert suggests a failover when that check passes.
      *
-     * @param trial decides another input in the state in which {@code decided} was decided
+     * @param trial evaluates another input against the state that produced {@code decided}
      */
     static void checkPrediction(
             Function<Input, Decision> trial, Memory memory, Input.Assessed assessed, Decision decided) {

@@ -243,7 +243,9 @@ final class Backups {
                 .map(k -> new BackupMessage.Copy(k.ref().epoch(), k.ref().sequence(), k.sha256())));
     }
 
-    /** Records which backup the peer has. One newer than ours means that the local disk has lost data. */
+    /**
+     * Records which of our backups the peer has. If it is newer than any local backup, the local disk has lost data.
+     */
     private void onPeerHas(Node peer, BackupMessage.Copy copy) {
         BackupRef ref = new BackupRef(node.name, copy.epoch(), copy.sequence());
         atPeer.put(peer.name, ref);

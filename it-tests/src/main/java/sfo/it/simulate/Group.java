@@ -92,7 +92,6 @@ final class Group {
             boolean pair = members == 2 || random.nextBoolean();
             int first = pair ? random.nextInt(members - 1) : 0;
             int count = pair ? 2 : members;
-            // Only pairs get a volume here.
             boolean volume = pair && random.nextInt(4) > 0;
             GroupDefinition group = definition(i, first, count, first + random.nextInt(count), volume);
             boolean votes = world.witness && random.nextBoolean();
@@ -123,7 +122,8 @@ final class Group {
     /** The initial quorum settings: about 20% of the schedules start with a lease, and 10% also with a witness. */
     private static Terms firstTerms(long seed, int members) {
         long kind = Math.floorMod(seed, 10);
-        // Without a lease, a failover by a replaced member in a partition would be excused instead of checked.
+        // Give some schedules with membership changes a lease too. Without a lease, a failover by a replaced member
+        // during a partition would be exempt from the invariant checks.
         boolean leased = kind == 4 || kind == 6 || (World.changesMembers(seed) && kind % 3 == 0);
         return new Terms(
                 kind == 4 ? List.of(World.name(members)) : List.of(),

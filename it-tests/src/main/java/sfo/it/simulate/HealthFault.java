@@ -38,7 +38,7 @@ enum HealthFault {
         return kind == other;
     }
 
-    /** Whether no appliance could serve the group. */
+    /** Whether the fault affects every appliance, so that moving the group does not help. */
     boolean followsTheGroup() {
         return this == SHARED_SERVER_FAULT || this == DAMAGED_DATA;
     }

@@ -36,7 +36,7 @@ final class HealthFaults {
         }
     }
 
-    /** A dead daemon and a stopped file system are left for the agent to repair. */
+    /** Clears the faults, except a dead daemon and a stopped file system, which the agent must repair itself. */
     void heal() {
         present.removeIf(fault -> !fault.isOf(Fault.Kind.DAEMON) && !fault.isOf(Fault.Kind.VOLUME));
     }
@@ -47,7 +47,10 @@ final class HealthFaults {
                 fault.isOf(Fault.Kind.DAEMON) || fault.isOf(Fault.Kind.VOLUME) || fault == HealthFault.HUNG_SERVER);
     }
 
-    /** The probes report the volume until it is mounted again, even if a later step of the repair fails. */
+    /**
+     * Clears the fault of a stopped file system. The probes still report the volume as faulty until it is mounted
+     * again.
+     */
     void onUnmounted() {
         present.remove(HealthFault.STOPPED_FILE_SYSTEM);
     }

@@ -46,7 +46,7 @@ final class Host {
     private final Map<String, Long> busyUntil = new HashMap<>();
     private final List<Command> commands = new ArrayList<>();
     private Optional<FailoverInterface> made = Optional.empty();
-    /** Whether a change of NIC has replaced the device. The new device has no lease until that step runs again. */
+    /** Whether a change of NIC has replaced the device. The new device has no lease until the lease step runs again. */
     private boolean leaseLost;
     /** Whether the lease was running when the last command to open the interface began. */
     private boolean passedBeforeOpening;
@@ -269,7 +269,7 @@ final class Host {
                 .filter(o -> o.kind() == SagaEvent.Kind.START)
                 .isPresent();
         if (takes > 2_400 && !created) {
-            takes *= 10; // Importing a large pool can outlast a permit.
+            takes *= 10; // Simulate the import of a large pool, which can take longer than a handover permit lasts.
         }
         busyUntil.put(step.resource().title(), world.now() + takes + 2);
         Command command = new Command(id + "/" + step.id());
@@ -309,7 +309,7 @@ final class Host {
         }
         SagaState.Mark mark = stored.opened().isEmpty() ? SagaState.Mark.WAITING : stored.mark(step);
         boolean intended = !inverse || mark != SagaState.Mark.INTENDED;
-        // A command may finish after later events are stored, but never before its intent is.
+        // Accept any state from the intent on, because a command may finish after later events have been stored.
         if (mark == SagaState.Mark.WAITING || stored.before().isEmpty() || !intended) {
             throw new World.Violation(
                     "I3", participant.name + " acts on " + step.id() + " before its intent is stored");
@@ -334,7 +334,7 @@ final class Host {
         return act(step, false);
     }
 
-    /** @param served whether the group is served here already, and only changed or repaired */
+    /** @param served true if the step changes or repairs a group that this appliance already serves */
     private String act(Step step, boolean served) {
         Resource resource = step.resource();
         boolean wasOpen = isOpen();
@@ -382,7 +382,7 @@ final class Host {
         }
         if (resource instanceof Resource.OpenInterface) {
             world.log(participant.name + " OPENS" + participant.group.label());
-            // An interface that reopens under an expired lease passes nothing, just as before it closed.
+            // Reopening under an expired lease does not count as an opening, because traffic stays blocked.
             boolean first = !served && !wasOpen;
             openedBehindGate |= first && passedBeforeOpening && !participant.passes() && !participant.lossAccepted();
             if (participant.passes() || (first && !openedBehindGate)) {
@@ -423,7 +423,8 @@ final class Host {
                 || step.resource() instanceof Resource.PrimaryVolume) {
             resources.remove(title);
         } else if (!(step.resource() instanceof Resource.GroupHost)) {
-            // GroupHostAdapter leaves an earlier namespace alone, and does not create it again after a reboot.
+            // Restore the prior state, except for a namespace: GroupHostAdapter leaves a pre-existing namespace alone,
+            // and does not recreate it after a reboot.
             resources.put(title, was);
         }
         changed();

@@ -77,8 +77,8 @@ final class Liveness {
     }
 
     /**
-     * Counts the clocks that are an hour ahead. After an operator's move, each such appliance may allow one extra
-     * handover, because the last one looks an hour old to it.
+     * Counts the appliances whose clocks are an hour ahead. After an operator's move, each of them may allow one extra
+     * handover, because by its clock the previous handover is an hour old.
      */
     private static long clocksAhead(Group group) {
         Instant earliest = group.participants()

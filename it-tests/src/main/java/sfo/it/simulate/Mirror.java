@@ -112,11 +112,11 @@ final class Mirror {
 
     private void stall(Participant p) {
         if (p.copy.held && p.copy.sync == Sync.REPLICATING) {
-            // A reset tells the primary at once. Otherwise it notices within a few seconds.
+            // The primary notices the loss at a random time: at once after a TCP reset, or within a few seconds.
             p.copy.lost |= p.node.answers() && world.chance(0.2);
         } else if (stalledSince < 0) {
             stalledSince = world.now();
-            // In the worst case, a reset tells the primary at once.
+            // Assume the worst case, in which a TCP reset starts the primary's write hold at once.
             boolean holds = world.automatic && world.rules.holdsWrites() && p.copy.sync == Sync.REPLICATING;
             stallEnds = world.now()
                     + (holds ? Timings.WRITE_HOLD.toMillis() : SHORTEST_STALL + world.randomInt(STALL_SPREAD));
@@ -302,8 +302,8 @@ final class Mirror {
     }
 
     /**
-     * Whether a write to this primary could persist. It cannot while writes are held for a lost link, or once the copy
-     * is discardable and its interface is closed.
+     * Whether a write to this primary could persist. False while writes are held because the link is lost, and once the
+     * copy is in state LOST and its interface is closed.
      */
     boolean keepsWrites(Participant primary) {
         VolumeCopy copy = primary.copy;
@@ -374,7 +374,8 @@ final class Mirror {
     /** Stops a primary. A clean stop while replicating leaves both replicas identical. */
     void demote(Participant participant, java.util.Map<String, String> before) {
         VolumeCopy copy = participant.copy;
-        // The real record remembers across a power cut what a volume was before its promotion.
+        // Also demote a copy that was promoted but lost power before any write. The real mirror's record keeps the
+        // state from before the promotion across a power cut.
         boolean unused =
                 copy.role == Role.IDLE && copy.sync == Sync.SOLO && !copy.written && !before.containsKey("served");
         if (copy.role != Role.PRIMARY && !unused) {
@@ -393,7 +394,7 @@ final class Mirror {
             }
             close(s);
         } else if (copy.sync == Sync.LOST || (copy.sync == Sync.REPLICATING && copy.held)) {
-            copy.setSync(Sync.LOST, copy.linkAliveAt); // Nothing was acknowledged without the replica.
+            copy.setSync(Sync.LOST, copy.linkAliveAt); // The replica has every acknowledged write.
         } else if (copy.sync == Sync.SOLO && !copy.written && before.containsKey("sync")) {
             Sync was = Sync.valueOf(before.getOrDefault("sync", "SOLO"));
             copy.sync = was == Sync.REPLICATING ? Sync.LOST : was;

@@ -88,7 +88,7 @@ enum Mutation {
                         .map(Operation::stage)
                         .filter(FailoverState.Voting.class::isInstance)
                         .map(FailoverState.Voting.class::cast)
-                        // A vote from the failed appliance would show that it is alive.
+                        // Forge no vote from the failed appliance, because that would show that it is alive.
                         .filter(stage -> !stage.takeover().assessment().from().equals(other))
                         .map(stage -> stage.ballot().claim());
                 if (claim.isPresent()) {
@@ -121,7 +121,7 @@ enum Mutation {
             return new DossierView(appliance, "DEAD", List.of());
         }
     }),
-    /** Counts silence on a channel that could reach nothing. */
+    /** Treats the peer's silence as proof that it is down, even on a channel that reaches no ping target. */
     COUNT_A_CHANNEL_THAT_REACHES_NOTHING(new Rules() {
         @Override
         DossierView judge(String appliance, List<EvidenceView> told, List<Probe> probes, List<Probe> witnesses) {
@@ -412,7 +412,10 @@ enum Mutation {
             return new Decision(d.memory(), events, d.effects());
         }
     }),
-    /** Grants a vote for a claim that it has only heard of, although a lease that it confirmed may still be running. */
+    /**
+     * Votes for a claim merely because it already knows of that claim, even if it confirmed a lease that may still be
+     * running.
+     */
     VOTE_FOR_WHAT_IS_HEARD_OF(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
@@ -746,7 +749,10 @@ enum Mutation {
     CLEAR_THE_RECORD_EARLY(World.FIRST_AUTOMATIC, VoteDefects.clearingEarly()),
     /** Elects a standby that a voter has recorded as outdated. */
     IGNORE_THE_RECORD_OF_A_VOTER(World.FIRST_AUTOMATIC, VoteDefects.ignoringRecords(GroupMessage.Propose.Basis.RECORD)),
-    /** Counts the refusal of an earlier proposal as a vote for the claim that the voter has only heard of. */
+    /**
+     * Ignores which proposal a reply answers. A late refusal of an earlier proposal then counts as a vote for the
+     * highest claim that the voter knows.
+     */
     COUNT_A_REFUSAL(World.FIRST_WITH_DELAYED_VOTES, VoteDefects.ignoringWhatWasProposed()),
     /** Still needs a majority for the lease after an override. */
     KEEP_THE_LEASE_AFTER_AN_OVERRIDE(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.keepingTheLeaseAfterAnOverride()),
@@ -756,7 +762,7 @@ enum Mutation {
     MOVE_WITHOUT_A_MAJORITY(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.handingOverWithoutAMajority()),
     /** Cedes a group to a standby that lacks writes. */
     CEDE_WITHOUT_PROOF(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.cedingWithoutProof()),
-    /** Neither repairs a fault nor hands over for it. */
+    /** Ignores health faults: neither repairs them nor hands the group over. */
     IGNORE_THE_HEALTH_PROBES(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.ignoringFaults());
 
     @SuppressWarnings("ImmutableEnumChecker") // The rules have no state.

@@ -63,7 +63,7 @@ final class OperatorDefects {
                 : effect;
     }
 
-    /** While it prepares a handover, the giver sees no lease. */
+    /** Hides the lease from the active appliance while it prepares a handover. */
     static Rules handingOverWithoutAMajority() {
         return new Rules() {
             @Override

@@ -101,7 +101,7 @@ final class Participant {
     private final Map<String, Runnable> continuations = new HashMap<>();
 
     private final Map<String, CompletableFuture<Answer>> awaited = new HashMap<>();
-    /** A running appliance without a lease that was judged dead here because of a complete partition. */
+    /** The peer that this appliance wrongly judged dead because of a complete partition, in a group without a lease. */
     private Optional<Participant> apartFrom = Optional.empty();
     /** Whether the operator accepted data loss for the last operation started here. */
     private boolean lossAccepted;
@@ -111,7 +111,9 @@ final class Participant {
 
     private Claim lossAcceptedUnder = Claim.NONE;
     private boolean takesOver;
-    /** The setting under which an automatic failover was rolled back here. */
+    /**
+     * Set when an automatic failover is rolled back here, to the timestamp of the auto-failover setting then in force.
+     */
     private Optional<Instant> failedUnder = Optional.empty();
     /** Whether the lease filter is installed. It passes frames until {@link #passUntil}. */
     boolean gated;
@@ -131,7 +133,7 @@ final class Participant {
         this.drills = new Drills(this);
         this.me = member("");
         if (world.spares) {
-            copy.since = Optional.of(world.wall()); // Its backing was created with the volume.
+            copy.since = Optional.of(world.wall()); // The backing of this copy was created together with the volume.
         }
     }
 
@@ -271,7 +273,9 @@ final class Participant {
                 && memory.operation().isEmpty();
     }
 
-    /** Whether it renews its lease alone after an override, while the voters may still rely on that lease. */
+    /**
+     * Whether an override lets this appliance serve without a majority, while the voters may still rely on its lease.
+     */
     boolean overridesLease() {
         return state.overridden().isPresent()
                 && claim().appliance().equals(name)
@@ -543,7 +547,8 @@ final class Participant {
             assessor.prove(group.on(a.appliance()), dossier -> {
                 Participant other = group.on(a.appliance());
                 if (assessor.isApart() && !LeaseRules.binds(a.group()) && !group.isRelayed(other, this)) {
-                    // The design allows this without an operator: the permit has expired and the receiver appears dead.
+                    // Excuse any violation: by design, the group is taken back without an operator once the permit has
+                    // expired and the receiver appears dead.
                     group.excuse(
                             name + " takes its permit back from " + a.appliance() + ", cut apart on every channel");
                 }
@@ -593,7 +598,8 @@ final class Participant {
             long mine = ++renewals;
             node.later(2 + world.randomInt(40), () -> {
                 if (mine != renewals && !state.extensions().isEmpty()) {
-                    return; // The agent never lets a renewal overtake a later one.
+                    // Drop this renewal, because the real agent never applies an older renewal after a newer one.
+                    return;
                 }
                 long left = node.millisUntil(a.nanos());
                 passUntil = left > 0 ? world.now() + left : passUntil;
@@ -806,7 +812,8 @@ final class Participant {
             failedUnder =
                     state.definition().flatMap(GroupDefinition::autoFailover).map(AutoFailover::since);
         }
-        // A failover during which clients may have written keeps its claim, and has another exit code.
+        // ROLLED_BACK promises that the claim was given back. If clients may have written, the failover keeps its claim
+        // and exits with a different code.
         if (request instanceof OperatorRequest.Failover
                 && answer.exit() == ExitCode.ROLLED_BACK
                 && claim().appliance().equals(name)) {

@@ -142,7 +142,7 @@ final class Saga {
         });
     }
 
-    /** Applies the steps that are new or changed; {@code then} is told the first error, or nothing. */
+    /** Applies the new and changed steps, and passes the first error or an empty string to {@code then}. */
     private void apply(Plan from, Plan to, Host.Done then) {
         InterfaceRestart restart = InterfaceRestart.between(from, to);
         Deque<Step> apply = new ArrayDeque<>(restart.apply());

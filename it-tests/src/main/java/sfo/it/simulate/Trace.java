@@ -38,7 +38,7 @@ final class Trace extends Rules {
     @Override
     Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
         Decision decision = super.member(me, state, memory, now, input);
-        // The order in which one decision notices several peers is arbitrary.
+        // Ignore the order of a decision's events about different peers, because it is arbitrary.
         List<String> unordered = new ArrayList<>();
         for (GroupEvent event : decision.events()) {
             if (event instanceof GroupEvent.FellSilent e) {

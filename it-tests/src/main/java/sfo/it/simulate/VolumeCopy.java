@@ -23,7 +23,7 @@ final class VolumeCopy {
     String link = "";
     /** The other end of the last link. */
     String peer = "";
-    /** On a replica, the export that is open and on which no resync has begun; it names the next link. */
+    /** On a replica, the name of the open export until a resync starts on it. The next link takes this name. */
     String export = "";
     /** On a primary, the export to which it has connected, until the resync starts. */
     String connectingTo = "";
@@ -35,7 +35,7 @@ final class VolumeCopy {
     /** Whether the backing disk fails all I/O. Its data survives the failure. */
     boolean broken;
 
-    /** Whether it stopped as a primary whose replica had every acknowledged write, and the agent saw that. */
+    /** Whether the agent saw this copy stop as a primary while its replica had every acknowledged write. */
     boolean peerComplete;
 
     /** When the link was last seen alive, by the local wall clock. */
@@ -50,13 +50,13 @@ final class VolumeCopy {
     /** Whether new links hold writes until they are released. Survives a power cut. */
     boolean armed;
 
-    /** Whether the last link was made to hold writes, and has not been released. */
+    /** Whether the last link was created with a write hold that has not been released yet. */
     boolean held;
 
     /** Whether the primary has noticed the loss of a held link. */
     boolean lost;
 
-    /** How many tasks wait for the release. */
+    /** The number of tasks that wait for the write hold to be released. */
     int waiters;
 
     void setSync(Sync now, Instant at) {

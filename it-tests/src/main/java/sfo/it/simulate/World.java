@@ -29,7 +29,7 @@ final class World {
     static final long FIRST_WITH_ADMINISTRATOR = 8_000_000_000L;
     static final long FIRST_WITH_ORDERLY_STOPS = 9_000_000_000L;
     static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
-    /** In each block of 500 automatic schedules, the first index whose agents start without the replica vote. */
+    /** In each block of 500 automatic schedules, agents start without the replica vote from this index on. */
     static final long WITH_TIMING_RULE = 400;
 
     static final long FIRST_WITH_UNITS_AND_DRILLS = FIRST_WITH_SPARES + WITH_UNITS_AND_DRILLS;
@@ -71,7 +71,7 @@ final class World {
     final boolean witness;
 
     final String witnessName;
-    /** Whether what is served changes, so that the agent's periodic probe has to be simulated. */
+    /** Whether the agent's periodic probe is simulated. Schedules that change a served group's resources need it. */
     final boolean probes;
     /** Whether a group of three or more has a mirrored volume. */
     final boolean spares;
@@ -96,7 +96,10 @@ final class World {
 
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     private final Deque<Line> log = new ArrayDeque<>();
-    /** In a fifth of the automatic schedules, the heartbeats lack the vote until this time, so the timing rule applies. */
+    /**
+     * The time until which heartbeats omit the replica vote, so that the timing rule applies instead (ADR 0011).
+     * Nonzero in a fifth of the automatic schedules.
+     */
     private final long upgradeAt;
 
     private long now;
@@ -157,7 +160,7 @@ final class World {
         return seed >= FIRST_AUTOMATIC ? seed % 2 == 0 : Math.floorMod(seed, 10) == 4 || Math.floorMod(seed, 10) == 8;
     }
 
-    /** True for schedules with several groups, and for another one in twenty. */
+    /** True for schedules with several groups, and for a further one schedule in twenty. */
     static boolean hasBackups(long seed) {
         return Group.count(seed) > 1 || Math.floorMod(seed / 10, 20) == 6;
     }
@@ -200,7 +203,7 @@ final class World {
         return hasMoves(seed) && seed < FIRST_WITH_SPARES && seed % 3 != 1;
     }
 
-    /** The upper half of the seeds with spares, and of those with automatic failover, adds units and drills. */
+    /** Units and drills run in the upper half of each seed range from {@code FIRST_WITH_SPARES} on. */
     static boolean hasUnitsAndDrills(long seed) {
         return seed >= FIRST_WITH_SPARES && seed % FIRST_WITH_MOVES >= WITH_UNITS_AND_DRILLS;
     }

@@ -201,7 +201,10 @@ class SimulationTest {
         return result.log().stream().anyMatch(line -> line.contains(text));
     }
 
-    /** The receiver still reaches its clients. Its permit outlasts the time for which it holds writes back. */
+    /**
+     * The giver must wait, because the receiver still reaches its clients and its permit lasts longer than its write
+     * hold.
+     */
     @ParameterizedTest
     @ValueSource(longs = {3_000_000_402L, 3_000_000_404L, 3_000_000_412L})
     void underTheTimingRuleAGiverWaitsForAReceiverThatIsCutOff(long seed) {
@@ -243,7 +246,10 @@ class SimulationTest {
                         result.violation().filter(v -> v.invariant.equals("I4")).isPresent());
     }
 
-    /** The standby's agent is down while the primary goes on alone. Its clock later passes the time of the loss again. */
+    /**
+     * The standby's agent is down while the primary continues standalone. The standby's clock is then set back, so that
+     * at the failover it shows the time at which the link was lost.
+     */
     @ParameterizedTest
     @ValueSource(ints = {35, 60, 90})
     void aClockThatWasSetBackDoesNotMakeAnOldReplicaLookCurrent(int seconds) {
@@ -458,7 +464,7 @@ class SimulationTest {
         assertThat(taken).isGreaterThan(seeds.size());
     }
 
-    /** Too rare for random schedules. */
+    /** Uses a fixed schedule, because random schedules rarely produce this case. */
     @Test
     void abstainingAfterJournalLossPreventsSplitBrain() {
         Rules forgetful = new Rules() {

@@ -56,7 +56,9 @@ class StateDiagramsTest {
     private static final int SEEDS_PER_RANGE = 12;
     private static final Observer OBSERVED = new Observer();
 
-    /** A diagram need not show the arrows into {@code rest}, which any state can reach. */
+    /**
+     * The state machines. Any state can return to the state named by {@code rest}, so a diagram may omit those arrows.
+     */
     enum Machine {
         LIVENESS("", PeerState.class),
         ELECTION("", ElectionState.class),
