@@ -46,7 +46,10 @@ class ArchitectureTest {
             .beFreeOfCycles()
             .ignoreDependency(resideInAPackage("sfo.ops.api"), belongToAnyOf(Mirror.class));
 
-    /** Counts source files, including package-info.java. The names in {@code protocol} are stored, so it is exempt. */
+    /**
+     * Counts source files, including package-info.java. {@code sfo.protocol} is exempt, because its class names appear
+     * in stored data and cannot change.
+     */
     @ArchTest
     static void packagesAreSmall(JavaClasses classes) {
         Map<String, Set<String>> files = classes.stream()
@@ -111,7 +114,7 @@ class ArchitectureTest {
                             "java.nio.charset..",
                             "java.security..",
                             "com.fasterxml.jackson..",
-                            // Computes only with the times that it is given.
+                            // Allowed because it reads no clock: it computes only with the times passed to it.
                             "com.cronutils..",
                             "org.jspecify.annotations..")
                     .or(belongToAnyOf(

@@ -17,7 +17,7 @@ import sfo.protocol.model.Inventory;
 final class Appliance implements AutoCloseable {
     static final Backups.Pace PACE = new Backups.Pace(
             Duration.ofMillis(200), Duration.ofMillis(1500), Duration.ofMillis(800), Duration.ofSeconds(30));
-    /** Has a short timeout for a peer that responds but receives no backup. */
+    /** Waits only briefly for a responding peer to store a backup. */
     static final Backups.Pace HURRIED =
             new Backups.Pace(PACE.hello(), PACE.silent(), PACE.answer(), Duration.ofSeconds(3));
 

@@ -901,8 +901,8 @@ class CommandRunnerTest {
     }
 
     static Stream<String> everyVerbThatEnds() {
-        // watch has no end; apply, restore, target import, support-bundle and user passwd need files and have their own
-        // tests; the others need no agent
+        // Left out: watch never exits; apply, restore, target import, support-bundle and user passwd need files and
+        // have their own tests; the others in this set need no agent.
         Set<String> apart = Set.of(
                 "watch",
                 "agent",

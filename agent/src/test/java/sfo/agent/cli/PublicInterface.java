@@ -32,7 +32,7 @@ import sfo.protocol.peer.PeerMessage;
  * it against a release, and {@link ReleasedInterfaceTest} against the current build.
  */
 public final class PublicInterface {
-    /** The name of the list of documented names, which the first release lacks. */
+    /** Identifies the list of names that the manual documents. The first release has no such list. */
     static final String DOCUMENTED_NAMES = "documented-names";
 
     private static final Pattern CODE_SPAN = Pattern.compile("`([^`]+)`");
@@ -184,7 +184,7 @@ public final class PublicInterface {
         Stream.of(type.getInterfaces()).forEach(parent -> members.add("implements " + parent.getName()));
         Stream.of(type.getConstructors()).forEach(constructor -> members.add(constructor.toGenericString()));
         Stream.of(type.getFields()).forEach(field -> members.add(field.toGenericString()));
-        // A method that moves to a supertype can still be called and overridden.
+        // Include inherited methods, because moving a method to a supertype is a compatible change.
         Stream.concat(
                         Stream.of(type.getDeclaredMethods()),
                         Stream.of(type.getMethods()).filter(method -> classes.contains(method.getDeclaringClass())))

@@ -67,7 +67,7 @@ class ServicesTest {
         kit.shutdownTestKit();
     }
 
-    /** Half a second before the minute. */
+    /** A running clock that starts half a second before {@code minute}. */
     private static Clock clock(Instant minute) {
         return Clock.offset(Clock.systemUTC(), Duration.between(Instant.now(), minute.minusMillis(500)));
     }
@@ -314,7 +314,7 @@ class ServicesTest {
         return reply.orTimeout(10, TimeUnit.SECONDS).join().wrong().getOrDefault("g1", List.of());
     }
 
-    /** The run may be what frees space on the volume. */
+    /** A service must run even on a full volume, because running it may free space. */
     @Test
     void runsOnFullVolumeAndReportsIt() {
         ActorRef<Services.Command> a = agent("a");

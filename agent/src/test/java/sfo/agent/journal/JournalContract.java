@@ -163,8 +163,8 @@ abstract class JournalContract {
             restore(before);
             byte[] flipped = whole.clone();
             flipped[at] ^= (byte) (1 << (at % 8));
-            // The log of a crashed agent ends with zeros. Without them, LevelDB treats a last record with an excessive
-            // length as an incomplete write.
+            // Pad a damaged last record with zeros, as in the log of a crashed agent. Without the zeros, LevelDB treats
+            // a last record with an excessive length as an incomplete write.
             boolean last = at >= end - recordBytes(EVENTS - 1);
             Files.write(log, last ? Arrays.copyOf(flipped, flipped.length + 4096) : flipped);
             Optional<JournalRepair> repaired = Journal.check(library(), data, "a", false);

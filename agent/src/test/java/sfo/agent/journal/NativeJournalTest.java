@@ -67,7 +67,8 @@ class NativeJournalTest extends JournalContract {
         for (int start = 0; start < 3; start++) {
             assertThatThrownBy(() -> Journal.check(library(), data, "a", false))
                     .hasMessageContaining("could not be repaired");
-            Files.write(log, damaged); // The repair may have reached this file before the obstacle.
+            // Damage the log again, because the repair may have changed it before it failed on the obstacle.
+            Files.write(log, damaged);
         }
         Files.delete(obstacle);
         assertThat(Journal.check(library(), data, "a", false)).isPresent();

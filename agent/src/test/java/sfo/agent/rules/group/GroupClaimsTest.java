@@ -63,7 +63,7 @@ class GroupClaimsTest {
     @Test
     void doesNotAdoptOwnOfferBeforeItsOutcome() {
         Claim offer = new Claim(4, "b", GroupRules.offerId("g-3", "b"));
-        // the agent was restarted, and does not remember the permit yet
+        // Claim.NONE stands for a restarted agent that does not remember the permit yet.
         assertThat(of(handsOver(), Claim.NONE, beat("b", offer, false), 2)).isEmpty();
         assertThat(of(handsOver(), offer, beat("b", offer, false), 2)).isEmpty();
         assertThat(of(handsOver(), offer, beat("b", offer, true), 2)).containsExactly(new Conclusion.PermitUsed());
@@ -201,7 +201,7 @@ class GroupClaimsTest {
         }
     }
 
-    /** The silent member may have the disk mounted. */
+    /** The operator must give a reason, because the silent member may have the disk mounted. */
     @Test
     void resumingASharedDiskWithASilentMemberNeedsAReason() {
         GroupDefinition disk = Sample.with(List.of(), List.of(Sample.shared("disk")), List.of());

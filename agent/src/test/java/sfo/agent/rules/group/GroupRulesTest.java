@@ -36,7 +36,7 @@ class GroupRulesTest {
         assertThat(GroupRules.standing(defined(), "a", "boot")).isEqualTo(Standing.STANDS_BY);
     }
 
-    /** Otherwise no failover would be possible from an owner that dies while it is not serving. */
+    /** A failover needs the owner's config backup, even if the owner was not serving when it died. */
     @Test
     void backsUpAGroupWhileOwningItsClaim() {
         GroupState named = knows(defined(), A1);

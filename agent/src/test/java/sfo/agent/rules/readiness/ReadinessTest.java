@@ -246,7 +246,10 @@ class ReadinessTest {
         }
     }
 
-    /** The primary dies with the link of {@code log}; that of {@code tank} broke at noon. */
+    /**
+     * The findings when the link of volume tank broke at noon, and the link of volume log lasted until the primary
+     * died.
+     */
     private static List<Reason> apart(Sync log, Instant death) {
         return apart(Sample.volume("log"), log, death);
     }

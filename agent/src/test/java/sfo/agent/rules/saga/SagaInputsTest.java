@@ -419,7 +419,8 @@ class SagaInputsTest {
     }
 
     /**
-     * An operation that an operator resolved can leave an interface up. It must not stay up beside the next owner's.
+     * An interface can still be up after an operator has resolved an earlier operation. A rollback must take it down
+     * instead of restoring it, or it would conflict with the next owner's interface.
      */
     @Test
     void removesPreexistingGroupResourcesOnceItWasOpen() {

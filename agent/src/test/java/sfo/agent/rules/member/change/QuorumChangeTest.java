@@ -259,7 +259,7 @@ class QuorumChangeTest {
                 d -> d.towards(d.terms().of("c", List.of("c", "b"))), "changed", ROOT, override);
     }
 
-    /** b is active after a's failure, which only b knows of. */
+    /** Appliance b is active after a's failure, and no other voter can confirm the change. */
     @Test
     void replacesMemberWithoutMajorityOnlyByRecordedOverride() {
         OneMember b = OneMember.serving("b", group(NONE).under(2), B2);

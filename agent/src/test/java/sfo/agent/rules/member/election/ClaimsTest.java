@@ -233,7 +233,10 @@ class ClaimsTest {
         }
     }
 
-    /** With the late voter, a majority knows the claim and could confirm the candidate that abandoned it. */
+    /**
+     * After the late vote, a majority knows b's claim and could confirm b as its owner, although b has abandoned the
+     * failover.
+     */
     @Test
     void doesNotServeAfterLateVoteInGroupOfThree() {
         OneMember b = OneMember.of("b", Sample.members("a", "b", "c"), A1);
@@ -398,7 +401,7 @@ class ClaimsTest {
         }
     }
 
-    /** The candidate may be the one that is partitioned. */
+    /** The candidate may only be partitioned from an active appliance that is still serving. */
     @Test
     void withholdsVoteWhileActiveApplianceResponds() {
         OneMember c = OneMember.of("c", Sample.members("a", "b", "c"), A1);

@@ -31,7 +31,7 @@ class TwoSurvivorsTest {
         return b.voting();
     }
 
-    /** b's probe proves that a is down, not that c is. */
+    /** Once c claims the group, b's probe is no longer sufficient: it proves only that a is down. */
     @ParameterizedTest
     @ValueSource(strings = {"", "the operator's word"})
     void abortsFailoverWhenAnotherMemberClaimsDuringProbe(String override) {

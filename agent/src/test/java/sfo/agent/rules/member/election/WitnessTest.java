@@ -224,7 +224,10 @@ class WitnessTest {
         assertThat(b.events()).anyMatch(GroupEvent.CaughtUp.class::isInstance);
     }
 
-    /** A new witness's heartbeats confirm the active appliance. A received definition is not a heartbeat. */
+    /**
+     * A new witness must wait, because its heartbeats confirm the active appliance's lease. An existing witness need
+     * not wait after it receives a definition, because a definition is not a heartbeat.
+     */
     @Test
     void waitsFullLeaseBeforeVotingOnlyWhenNewlyAdded() {
         GroupDefinition more =

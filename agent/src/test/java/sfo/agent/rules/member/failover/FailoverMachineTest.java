@@ -545,7 +545,10 @@ class FailoverMachineTest {
         assertThat(same.events()).noneMatch(GroupEvent.Defined.class::isInstance);
     }
 
-    /** The backup's definition comes from a later claim than b knows, so b's new claim outranks c's too. */
+    /**
+     * The config backup has a definition from generation 5, so b's new claim also outranks c's claim. But b has probed
+     * only a, and must not take over from c.
+     */
     @Test
     void doesNotTakeOverFromUnprobedApplianceDespiteHigherClaim() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e");
@@ -775,7 +778,10 @@ class FailoverMachineTest {
         assertThat(b.noMajority()).startsWith("2 of 4 ").contains(" 3 are required");
     }
 
-    /** A voter may report the returned claim to a before b does. */
+    /**
+     * The lease must be recorded with the returned claim, because appliance a may learn of that claim from a voter
+     * first.
+     */
     @Test
     void recordsLeaseWhenReturningClaim() {
         GroupDefinition three = Sample.members("a", "b", "c").withLease(Optional.of(new Lease(5)));

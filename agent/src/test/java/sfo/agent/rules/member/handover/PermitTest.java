@@ -330,7 +330,7 @@ class PermitTest {
                 .hasSize(1);
     }
 
-    /** Another voter may still reach and confirm the receiver. */
+    /** A majority is needed because another voter may still reach the receiver and confirm its claim. */
     @Test
     void needsMajorityToReclaimWithThreeVoters() {
         OneMember b = giving(GROUP.on(new Terms(List.of("w"), Optional.empty())));
@@ -350,7 +350,8 @@ class PermitTest {
         assertThat(b.answer().exit()).isEqualTo(ExitCode.NEEDS_ATTENTION);
         b.hears(new GroupMessage.Acknowledge("w", "files", back, OFFER));
         assertThat(b.told("files-2")).isEmpty();
-        b.hears(Voting.refusal(Vote.STALE, "w", B2, back)); // w has only heard of the claim.
+        // This is not a vote: w knows the claim, but is refusing a different proposal.
+        b.hears(Voting.refusal(Vote.STALE, "w", B2, back));
         assertThat(b.told("files-2")).isEmpty();
         b.hears(new GroupMessage.Acknowledge("w", "files", back, back));
         assertThat(outcome(b))
@@ -471,7 +472,10 @@ class PermitTest {
         assertThat(served.state.servingSaga()).contains("files-5");
     }
 
-    /** The peer knows that b was bound by a lease under its former claim, and takes over when that lease expires. */
+    /**
+     * The lease must still apply after b reclaims the group, because the peer relies on the lease of b's former claim
+     * and may take over when it expires.
+     */
     @Test
     void carriesLeaseOverToReclaimedGroup() {
         for (boolean bound : List.of(true, false)) {
@@ -543,7 +547,10 @@ class PermitTest {
         assertThat(b.opened().order().kind()).isEqualTo(Kind.RESUME);
     }
 
-    /** A peer that waits for the former claim's lease may take over. A claim without votes must not outrank it. */
+    /**
+     * A peer may take over once the lease of b's former claim expires. So b needs votes before it makes a claim that
+     * would outrank that peer's claim.
+     */
     @Test
     void needsVoteToReclaimUnpermittedOfferUnderLease() {
         OneMember b = offering(LEASED).stored(n -> new GroupEvent.Leased(n, B2, NOON));
@@ -649,7 +656,7 @@ class PermitTest {
         assertThat(a.orders()).as("a late duplicate").isEmpty();
     }
 
-    /** A peer that was told that the lease binds this appliance may take over when the lease expires. */
+    /** Traffic must stop, because a peer that relies on this appliance's lease may take over when the lease expires. */
     @Test
     void doesNotExtendUnconfirmedTrafficAfterPermitExpires() {
         OneMember a = offered(OneMember.of("a", LEASED, B2).at(1_000));

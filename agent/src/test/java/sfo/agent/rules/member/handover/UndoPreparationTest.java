@@ -150,7 +150,7 @@ class UndoPreparationTest {
         assertThat(diverged.at(1_000).tick().answered()).isEmpty();
     }
 
-    /** Observed: the home was silent for four seconds while its disk was busy with a split-brain copy. */
+    /** In a real run, the home was silent for four seconds while its disk was busy with a split-brain copy. */
     @Test
     void toleratesBriefSilenceOfHomeDuringResync() {
         OneMember b = b(Sync.REPLICATING).hears(said(home(Sync.LOST, ""))).wants(UNDO);
@@ -286,7 +286,7 @@ class UndoPreparationTest {
         assertThat(b.answer().exit()).isEqualTo(ExitCode.DONE);
     }
 
-    /** A failure would increase the backoff of automatic resumes and be reported in the status. */
+    /** Counting the restart as a failure would lengthen the backoff of automatic resumes, and show in the status. */
     @Test
     void doesNotCountRestartAsFailedResume() {
         OneMember b =

@@ -300,7 +300,7 @@ class LeaseMachineTest {
         assertThat(c.at(17_250).tick().beat("b").abstains()).isFalse();
     }
 
-    /** Its vote would let the new active appliance open while this one is still closing. */
+    /** If appliance a voted now, b could open the address while a is still closing it. */
     @Test
     void withholdsVoteWhileReleasingGroup() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e");

@@ -17,7 +17,7 @@ import sfo.protocol.model.ResourceNames;
 import sfo.protocol.plan.Resource.CheckedFileSystem;
 import sfo.protocol.plan.Step;
 
-/** A refused repair leaves the group down, so its advice must work from there. */
+/** The group is down after a refused file system repair, so the suggested commands must work while it is down. */
 class ResumeRepairTest {
     private static final GroupDefinition GROUP = Sample.group();
 
