@@ -38,7 +38,10 @@ abstract class ContainerScenario extends Scenario {
         awaitWriteOn(a);
     }
 
-    /** Also waits until the standby could take over. Unlike {@link Cluster#awaitReady}, it ignores a witness without power. */
+    /**
+     * Waits until {@code active} serves, its standby could take over, and the client has completed a write. Unlike
+     * {@link Cluster#awaitReady}, this method ignores a witness that is switched off.
+     */
     final void awaitWriteOn(Node active) {
         List<Node> running = cluster.nodes().stream().filter(Node::hasPower).toList();
         running.forEach(node -> node.sfo.await("all agents are up", status -> status.membersUp() == running.size()));

@@ -20,7 +20,10 @@ import sfo.testing.LongTest;
 @LongTest
 @SuppressWarnings("NullAway.Init")
 class ManualPagesIT extends ContainerScenario {
-    /** Stands in for the management controller of a. It asks the test to cut the power, and the test reports that in a file. */
+    /**
+     * A fake fence agent for appliance a. It creates a file to ask the test to cut the power, and waits until the test
+     * confirms the cut with another file.
+     */
     private static final String FENCE_AGENT = """
             install /dev/stdin /usr/sbin/fence_ipmilan <<'END'
             #!/bin/bash
@@ -72,7 +75,7 @@ class ManualPagesIT extends ContainerScenario {
         monitoring();
         turnTo("operate/fencing.md");
         fencing();
-        // The last command of that page is for a site that has lost its majority.
+        // Skip the fencing page's last command, which is for a site that has lost its majority.
         assertThat(page.steps()).allMatch(step -> step.command().contains("--override"));
         page = ManualPage.read("operate/automatic-failover.md");
         automaticFailover();

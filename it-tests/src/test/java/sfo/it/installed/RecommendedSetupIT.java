@@ -81,7 +81,7 @@ class RecommendedSetupIT extends Scenario {
         assertThat(a.sh("ip netns exec sfo-g1 nft list tables")).contains("netdev lease_");
         assertThat(chat.webhooks()).containsIgnoringCase("test");
         cluster.members().forEach(member -> dashboard.await(member.address(), "metrics", "\nsfo_"));
-        // The plugin is not installed, so apt needs no mirror.
+        // Remove a plugin that is not installed, so that apt needs no package mirror.
         dashboard.act(b, "\"action\": \"plugin-remove\", \"plugin\": \"ImportedPool\"");
         dashboard.await(b.address(), "api/v1/actions", "\"state\":\"DONE\"");
         return dashboard;

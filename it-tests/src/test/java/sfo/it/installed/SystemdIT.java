@@ -185,7 +185,7 @@ class SystemdIT extends ContainerScenario {
     private void floodLogs() {
         List<String> logs = a.sh("find /run/sfo -xdev -name '*.log'").lines().toList();
         assertThat(logs).anyMatch(log -> log.endsWith("/ganesha.log")).anyMatch(log -> log.endsWith("/core.log"));
-        // The agent shows any text in the logs of the backing's guards as a warning.
+        // Leave out hold.log and watch.log, because the agent reports any text in them as a warning.
         logs.stream().filter(log -> !log.matches(".*/(hold|watch).log")).forEach(log -> a.sh("seq 500000 >>" + log));
         until(
                 "all logs are short",

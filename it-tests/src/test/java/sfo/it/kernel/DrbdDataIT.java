@@ -111,7 +111,7 @@ class DrbdDataIT extends Scenario {
         cluster.awaitReady(a);
     }
 
-    /** DRBD does not track a write between the boot and the agent's start. */
+    /** Changes b's disk between its boot and its agent's start, when DRBD does not track writes. */
     private void changeReplicaWhileDown() {
         a.sfo.must("cdp disable tank -y");
         b.cutPower();

@@ -60,7 +60,8 @@ class DrbdDisksIT extends Scenario {
                     .doesNotContainPattern("will sync \\d{5,} KB");
         }
 
-        // Cut the power a few seconds after the agent stops, because a real shutdown outlasts the timing rule's window.
+        // Keep the power on for 5 s after the agent stops, as in a real shutdown. The failover must succeed although
+        // appliance a was still alive that long after it stopped serving.
         records.writeAndVerify(a);
         a.stopAgentForShutdown();
         Invariants.holdsFor(

@@ -58,7 +58,7 @@ class DrbdFailoverIT extends Scenario {
         cluster.start();
         acceptLoss("undo demo", "MIRROR-DIVERGED");
         assertThat(records(a, TANK)).containsExactly("mirrored", "survivor");
-        // The copy's last writes are in its journal, so it is mounted for writing.
+        // Mount the split-brain copy read-write, so that the journal with its last writes is replayed.
         a.sh("mount -o loop $(find " + a.data() + " -name 'tank.kept-*') /media");
         assertThat(records(a, "/media")).containsExactly("mirrored", "standalone");
     }

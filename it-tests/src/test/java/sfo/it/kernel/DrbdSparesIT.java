@@ -22,7 +22,7 @@ class DrbdSparesIT extends Scenario {
     void theTunnelFollowsTheReplica() {
         moveReplica(Machines.withDisks(32).tools("wg").beforeStart(Tunnels::enable));
         assertThat(a.sh("wg show all peers").lines()).hasSize(1);
-        // b has had both ends of the tunnel: one with a, and the other with c.
+        // Check that DRBD logged no bind error on b, which used one end of the tunnel with a and the other end with c.
         assertThat(b.sh("dmesg | grep drbd")).doesNotContain("bind before");
     }
 

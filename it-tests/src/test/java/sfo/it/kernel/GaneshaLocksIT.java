@@ -21,7 +21,10 @@ class GaneshaLocksIT extends Scenario {
             setsid sh -c 'sleep infinity & echo $! >/run/holder' >/dev/null 2>&1
             """;
 
-    /** The disks forget what was not flushed, and nothing is written after the server has recorded the client. */
+    /**
+     * The server must flush its record of the client: the disks lose unflushed writes, and no later write causes a
+     * flush.
+     */
     @Test
     void anIdleClientKeepsItsLock() {
         serve(realServers().disks(128));

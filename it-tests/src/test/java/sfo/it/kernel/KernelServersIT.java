@@ -100,7 +100,7 @@ class KernelServersIT extends Scenario {
         a.sfo.must("share import demo /run/exports /run/smb.conf --root /old=tank:data -y");
         a.sfo.must("target create demo vm --volume tank" + " --size 16M".repeat(4));
         for (Node member : cluster.members()) {
-            // Unlike /run, the data disk keeps the attributes that Samba gives files.
+            // Put the destinations on the data disk, because /run cannot store the attributes that Samba gives files.
             String link = "cd " + member.data() + "; mkdir -p copies archive; ln -s $PWD/copies $PWD/archive /run";
             member.sh(link);
             MachineNode.of(member).atBoot(link);

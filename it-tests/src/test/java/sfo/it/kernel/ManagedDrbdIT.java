@@ -85,7 +85,9 @@ class ManagedDrbdIT extends Scenario {
         cluster.awaitMirrors(a, b);
     }
 
-    /** Both kernels still have the former address when the agents restart. */
+    /**
+     * Changes b's storage address, and restarts the agents while DRBD in both kernels still uses the former address.
+     */
     private void renumberStandby() {
         b.sh("ip addr del 10.78.0.12/24 dev eth1; ip addr add 10.78.0.22/24 dev eth1");
         for (Node member : cluster.members()) {
@@ -95,7 +97,7 @@ class ManagedDrbdIT extends Scenario {
         cluster.start();
         cluster.awaitMirrors(a, b);
         assertThat(a.sh("drbdsetup show sfo-demo.tank | grep address")).contains("10.78.0.22");
-        // The other resource still names the former address.
+        // Add the former address again, because the host's other DRBD resource still uses it.
         b.sh("ip addr add 10.78.0.12/24 dev eth1");
     }
 

@@ -37,7 +37,7 @@ class MirrorFrontEndsIT extends Scenario {
     @Test
     void survivesLowMemoryAndCrashes() {
         create(Machines.withoutDisks().beforeStart(Machines::boot));
-        // Standalone, because with a replica each page would reach its disk before the next.
+        // Run without a replica. With a replica, each page would reach the disk before the next page is sent.
         assertThat(fuse.must(a, 1, "create", "promote", "format", "serve")).contains("serve: PRIMARY SOLO");
         assertThat(Machines.mountedDevice(a, MOUNT)).startsWith("/dev/loop");
         writeWithLowMemory(fuse);
@@ -71,7 +71,10 @@ class MirrorFrontEndsIT extends Scenario {
         records.writeAndVerify(a);
     }
 
-    /** The writer dirties all free memory before the kernel lowers its limit. The OOM killer may end it, but no daemon. */
+    /**
+     * The writer dirties all free memory before the kernel lowers its dirty-page limit. The OOM killer may kill the
+     * writer, but must not kill a storage daemon.
+     */
     @ParameterizedTest
     @ValueSource(strings = {VolumeDriver.FUSE, VolumeDriver.NBD})
     void survivesExhaustedMemory(String frontEnd) {
@@ -116,7 +119,10 @@ class MirrorFrontEndsIT extends Scenario {
                 .contains("SECONDARY REPLICATING");
     }
 
-    /** Changing the ratio makes the kernel lower its limit of dirty pages, as it has on a host that has long lacked memory. */
+    /**
+     * Changes vm.dirty_ratio before writing, which makes the kernel lower its dirty-page limit at once. This simulates
+     * a host that has been short of memory for a long time.
+     */
     private void writeWithLowMemory(VolumeAdapters adapters) {
         withLittleMemory(adapters, "sysctl vm.dirty_ratio=21 vm.dirty_ratio=20; " + WRITE);
         assertThat(a.output("dmesg")).doesNotContain("Killed process");

@@ -39,7 +39,10 @@ final class NfsMounts {
                 """)).isEqualTo("3".repeat(writes) + "4".repeat(writes));
     }
 
-    /** Returns whether the server enforces POSIX ACLs. If it does not, and only then, {@code sfo check} must warn. */
+    /**
+     * Returns whether the server enforces POSIX ACLs, and asserts that {@code sfo check} warns exactly when it does
+     * not.
+     */
     boolean checkAcls(Node active) {
         assertThat(findings(active)).doesNotContain(ACL_WARNING);
         active.sh("cd " + Cluster.TANK + "/data\n" + """

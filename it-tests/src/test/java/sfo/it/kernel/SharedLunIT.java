@@ -104,7 +104,9 @@ class SharedLunIT extends Scenario {
         records.writeAndVerify(a);
     }
 
-    /** The first import takes no reservation, which would stop the heartbeat of a. */
+    /**
+     * The first import on b runs without a SCSI reservation, because a reservation would block a's multihost heartbeat.
+     */
     private void takeOverAFullPoolWithMultihost() {
         String filler = VolumeDriver.MOUNT + "/filler";
         assertThat(a.exec("dd", "if=/dev/urandom", "of=" + filler, "bs=128k").err())

@@ -43,7 +43,7 @@ final class VolumeDriver {
     /** More than a machine's memory. */
     private static final long BUILTIN_SIZE = 2L << 30;
 
-    /** On a machine that was given ZFS. */
+    /** Whether the volume is a ZFS pool. True if the machine has ZFS. */
     private static final boolean POOL = Files.exists(Path.of("/dev/zfs"));
 
     private static final Path RUN = Path.of("/run/sfo");

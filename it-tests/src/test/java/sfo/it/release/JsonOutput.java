@@ -41,7 +41,7 @@ final class JsonOutput {
         lines.add(path + " " + node.getNodeType());
         if (node.isArray()) {
             node.forEach(element -> add(path + "[]", element, lines));
-        } else if (!path.endsWith(".facts")) { // its keys are data
+        } else if (!path.endsWith(".facts")) { // The keys below "facts" are data, not field names.
             node.properties().forEach(field -> add(path + "." + field.getKey(), field.getValue(), lines));
         }
     }

@@ -63,7 +63,7 @@ class RollingUpgradeIT extends Scenario {
         String create = "group create other --member a --member b --home " + first
                 + " --nic a=eth0 --nic b=eth0 --address 10.77.0.101/24 --gateway 10.77.0.254 -y";
         if (released == Released.V0_1_0_SNAPSHOT) {
-            // That release cannot take over any group without mkfs.xfs.
+            // Hide mkfs.xfs, which this old release needs to take over any group.
             second.sh("mount --bind /dev/null " + Exec.find("mkfs.xfs").orElseThrow());
             assertThat(releasedClient(release, first, 3, create + " --json"))
                     .contains("upgrade the agent on " + second);

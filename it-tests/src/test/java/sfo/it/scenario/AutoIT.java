@@ -57,7 +57,7 @@ class AutoIT extends Scenario {
         assertThat(run(a, "cold")).contains("1 files moved, 4 bytes");
         assertThat(archive.resolve("old")).hasContent("old");
         assertThat(a.sh(IN_DATA + "ls")).isEqualTo("young\n");
-        a.sfo.expect(5, "auto run offsite"); // No rsync daemon listens there.
+        a.sfo.expect(5, "auto run offsite"); // The run fails, because no rsync daemon listens at its destination.
         assertThat(a.sfo.text("status")).contains("AUTO-FAILED", "auto-service offsite failed");
         assertThat(service(b, "nightly").path("state").asText()).isEqualTo("ELSEWHERE");
 
@@ -66,7 +66,8 @@ class AutoIT extends Scenario {
         assertThat(outcomes(b, "nightly")).containsExactly("a DONE");
         assertThat(service(b, "nightly").path("next").asText()).endsWith("-01T00:00:00Z");
         assertThat(outcomes(b, "offsite")).containsExactly("a FAILED");
-        awaitState(b, "SUSPENDED", "home"); // Its destination is the failed appliance.
+        // The service "home" is suspended, because its destination is the failed appliance.
+        awaitState(b, "SUSPENDED", "home");
         assertThat(b.sfo.text("status")).contains("AUTO-SUSPENDED", "auto-service home is suspended");
         run(b, "nightly");
         run(b, "nightly");
@@ -160,7 +161,7 @@ class AutoIT extends Scenario {
         run(a, "sync");
         a.sh(compareWithVault);
 
-        // This comes last, because so small a btrfs stays short of space once it has been full.
+        // Fill the volume last, because a btrfs this small stays short of space once it has been full.
         a.sh(IN_DATA + "head -c 1M /dev/urandom >room.bin; dd if=/dev/zero of=fill bs=1M || sync -f . || :");
         assertThat(a.sfo.run("auto run tier").out()).contains("1 files moved, 1048576 bytes");
         a.sh(IN_DATA + "rm fill");

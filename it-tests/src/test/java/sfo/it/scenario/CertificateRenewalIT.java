@@ -32,7 +32,7 @@ class CertificateRenewalIT extends Scenario {
 
     @Test
     void everyLinkReconnectsAfterThePreviousCertificatesHaveExpired() throws Exception {
-        // The daemons of a blocking volume reconnect without their agents, with the certificates that they hold.
+        // Use a blocking volume, because its daemons reconnect by themselves with the certificates they have loaded.
         create(localServers().volume("--size 96M --on-link-loss block"));
         Path peers = Files.createFile(a.home().resolve("peers.conf"));
         a.addSettings("sfo.join { peers-file = \"%s\", authority-key = \"%s\" }".formatted(peers, key("ca.key")));

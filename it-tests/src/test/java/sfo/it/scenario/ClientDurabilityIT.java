@@ -51,7 +51,7 @@ class ClientDurabilityIT extends Scenario {
         slow.drive().setFlushTime(SimulatedDisk.SLOW_FLUSH);
 
         a.sfo.must("cdp create demo/more --size 64M --backing a=" + fast.device() + " --backing b=" + slow.device());
-        // Other tests' writes can postpone the measurement.
+        // Poll, because writes by other tests can postpone the measurement of the flush time.
         a.sfo.awaitCheck(check -> check.out().contains("SLOW-FLUSHES"));
 
         a.sfo.must("group set demo --durability client");

@@ -64,7 +64,7 @@ class ContinuousSharesIT extends Scenario {
         assertKept.run();
         assertThat(programs).flatMap(program -> program.errors(since)).isEmpty();
 
-        // The client does not repeat every kind of request that is in flight at a power cut.
+        // Errors are allowed from here on: the client cannot retry every kind of request that a power cut interrupts.
         cluster.awaitReady(a);
         applications.observe("a power cut", System.out::println, () -> cluster.failOverTo(b));
         assertKept.run();
@@ -73,7 +73,7 @@ class ContinuousSharesIT extends Scenario {
         until("the rival gets the lock", () -> client.succeeds(rival));
     }
 
-    /** The persistent part of the file ID. A client that opened the file again would have another. */
+    /** The persistent part of the locked file's SMB file ID. It would change if the client had reopened the file. */
     private static String handleOfLockedFile(KernelClient client) {
         String handle = client.sh("awk -v pid=$(cat /run/holder) '$6 == pid { print $3 }' /proc/fs/cifs/open_files")
                 .strip();

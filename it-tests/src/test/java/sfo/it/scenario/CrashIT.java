@@ -168,7 +168,7 @@ class CrashIT {
             b.sfo.await("the failover has ended", status -> status.state().matches("FAILED_OVER|STANDING_BY"));
         }
 
-        /** The lease expires if an agent takes long to restart. */
+        /** Waits until the address answers again, because the lease expires if an agent is slow to restart. */
         private void awaitLease() {
             Wait.until("an appliance answers", () -> !cluster.answering().isEmpty());
         }

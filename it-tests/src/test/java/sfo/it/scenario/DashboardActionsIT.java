@@ -103,7 +103,9 @@ class DashboardActionsIT extends Scenario {
         assertThat(b.sfo.status().serves()).isTrue();
     }
 
-    /** The lab shares this machine's packages, so the one change that is asked for is one that must be refused. */
+    /**
+     * Requests only a plugin change that must be refused, because the test appliances share this machine's packages.
+     */
     private void showsThePlanOfAPluginChange() throws IOException {
         browser.emulate(1200, 800, "light");
         browser.open("http://127.0.0.1:7802/#system");

@@ -85,7 +85,8 @@ class DashboardSnapshotsIT extends Scenario {
         browser.awaitText(".verdict", "some NFS requests wait", "80 s", MARKUP, "sfo share end-grace demo");
         assertTextFits("nfs-grace");
 
-        // When a returns, b runs a full check and caches its findings for two minutes.
+        // When a returns, b runs a full check and caches its findings for two minutes. The page must still show the
+        // current state of the grace period.
         cluster.start();
         cluster.awaitMirrors(b, a);
         b.sh("printf 'now LOCKS 70 10.77.0.62 one\\nnow LOCKS 70 10.77.0.63 two\\n' >" + waits);

@@ -17,10 +17,11 @@ import sfo.testing.LongTest;
 class DiscardsIT extends Scenario {
     @Test
     void spaceIsFreedAndIdentifiersStayAfterAFailover() throws Exception {
-        // Below 512 MiB, ext4 uses 1 KiB blocks, which are not aligned with those of the backing's file system.
+        // Use 600 MiB. Below 512 MiB, ext4 uses 1 KiB blocks, which are not aligned with the blocks of the backing's
+        // file system.
         create(localServers().tools("tgtd", "iscsi-inq", "qemu-io").volume("--size 600M"));
         for (Node node : cluster.nodes()) {
-            // A backing file that exists already stays sparse.
+            // Create the backing file in advance, because the agent leaves an existing file sparse.
             Files.createDirectories(backingFile(node).getParent());
             Files.createFile(backingFile(node));
         }
@@ -56,7 +57,7 @@ class DiscardsIT extends Scenario {
                     .as("bytes that are not zero on %s after: %s", node, outcome)
                     .isEqualTo("0\n");
         }
-        // The loop device may learn only from the first run that discards are refused.
+        // Run fstrim twice, because the loop device may learn only during the first run that discards are refused.
         assertThat(a.sh("for run in 1 2; do fstrim " + TANK + " 2>&1 || true; done"))
                 .contains("not supported");
     }

@@ -52,7 +52,7 @@ class DiskSafetyIT extends Scenario {
         a.sfo.must("group replace demo b b -y --backing v=" + second);
         cluster.awaitMirrors(a, b);
         a.sfo.must("group replace demo b b -y --wipe --backing v=" + foreign);
-        // The end of one link cuts the group's other links. This write waits until the status shows that.
+        // Ending one mirror link also cuts the group's other links. This write blocks until the status shows the cut.
         writeLetter(a, "data");
         cluster.awaitReady(a);
         b.sh("truncate -s +32M " + backingFile(b));

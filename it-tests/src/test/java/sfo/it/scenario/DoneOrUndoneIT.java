@@ -72,7 +72,7 @@ class DoneOrUndoneIT extends Scenario {
                 .toList();
     }
 
-    /** A tolerated failure needs a reboot and an undo afterwards, which is left to the long test. */
+    /** Leaves the tolerated failures to the long test, because each needs a reboot and an undo afterwards. */
     @Test
     void sampleOfFailingStepsIsRolledBack() {
         List<String> kinds = new ArrayList<>(stepKinds());
@@ -261,13 +261,13 @@ class DoneOrUndoneIT extends Scenario {
         Status status = b.sfo.status();
         boolean rebooted = round.what() == CrashRound.Loss.APPLIANCE;
         if (!status.claimant().equals("b")) {
-            // After a boot, the replica's daemons run only if the failover had come that far.
+            // After a reboot, ignore the replica's daemons: they run only if the failover got far enough to start them.
             String[] ignored = rebooted ? new String[] {"1 qemu-storage-da", "1 sfo-watch"} : new String[0];
             before.assertRestored(round.failover(), ignored);
             assertThat(address.answers(b)).isEmpty();
             b.sfo.whenReady("failover demo");
         } else if (!status.serves()) {
-            // It lost power when a client may have written already, so it keeps the claim.
+            // Appliance b keeps the claim, because a client may have written before b lost power.
             assertThat(rebooted)
                     .as("b has the claim but does not serve: %s", status)
                     .isTrue();

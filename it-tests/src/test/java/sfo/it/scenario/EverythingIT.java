@@ -85,7 +85,10 @@ class EverythingIT extends Scenario {
         assertThat(HostDump.differences(before, b.dump())).isEmpty();
     }
 
-    /** An imported export keeps its path. None is on the pool, because NFS cannot export FUSE. */
+    /**
+     * The path that an export has before and after its import. No export is on the zfs-fuse pool, because NFS cannot
+     * export FUSE.
+     */
     private static String exportPath(int number) {
         return SERVED + List.of("tank", "snaps").get(number % 2) + "/data/n" + number;
     }

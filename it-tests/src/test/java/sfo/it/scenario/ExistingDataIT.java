@@ -16,7 +16,10 @@ import sfo.it.cluster.host.HostStorage;
 import sfo.ops.exec.Exec;
 import sfo.testing.LongTest;
 
-/** An administrator brings a disk with data, and gets it back whatever happens. The servers run while it is removed. */
+/**
+ * An administrator creates a volume on a disk with existing data, which must survive whatever happens. The servers keep
+ * running while the volume is removed.
+ */
 @LongTest
 class ExistingDataIT extends Scenario {
     private static final String OLD = "/srv/sfo/demo/old";

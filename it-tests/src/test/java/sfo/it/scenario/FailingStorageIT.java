@@ -119,7 +119,7 @@ class FailingStorageIT extends Scenario {
         serve(localServers().disks(128).automatic());
         Health.awaitReplicaVote(cluster, a);
         write(a, "kept");
-        cluster.node("w").cutPower(); // Otherwise b would fail over while a boots.
+        cluster.node("w").cutPower(); // Switch the witness off, or b would fail over while a boots.
         a.cutPower();
         a.boot();
         a.output("rm", a.disk().device());

@@ -28,7 +28,7 @@ class FenceIT extends Scenario {
         cluster.awaitMirrors(a, b);
         b.sfo.refused("FENCE-SILENT", "check demo");
 
-        // Only the fence keeps a from writing to this disk.
+        // Add a shared disk, on which only fencing can stop the writes of appliance a.
         a.sfo.must("cdp create demo/disk --size 64M --shared " + HostStorage.sharedDisk(cluster));
         a.sfo.must("share create demo d --nfs --volume disk");
         RunningClient writer = cluster.startWriter(cluster.nfsWriter("d", "records"));

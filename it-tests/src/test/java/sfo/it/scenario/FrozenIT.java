@@ -20,7 +20,8 @@ class FrozenIT extends Scenario {
     @Test
     void thawedApplianceReleasesTheGroupAndRejoins() {
         serve(realServers().tools("tcpdump"));
-        a.sfo.must("cdp create demo/log --size 96M"); // Two volumes wait for each other when a link breaks.
+        // Add a second volume, to cover volumes that wait for each other when a link breaks.
+        a.sfo.must("cdp create demo/log --size 96M");
         cluster.awaitReady(a);
         RunningClient before = cluster.startWriter("before");
         before.awaitWrites(50);
@@ -28,7 +29,8 @@ class FrozenIT extends Scenario {
         b.sfo.await("the mirror is lost", status -> !status.replicatesAs("SECONDARY"));
         b.sfo.whenReady("failover demo --override", "a hangs and is unplugged");
         before.awaitWrites(20);
-        // This client has no timeout, and would wait forever for a request that the thawed appliance accepts.
+        // Stop this client before the thaw. It has no timeout, and would wait forever if the thawed appliance accepted
+        // one of its requests.
         before.assertNothingLost();
 
         AddressWatch address = AddressWatch.start(cluster);

@@ -123,7 +123,7 @@ class HandOverIT extends Scenario {
         assertThat(kinds).noneMatch(b::hasStepFault);
     }
 
-    /** For example, a shell's working directory is on the volume. */
+    /** A resource can fail to stop, for example if a shell has its working directory on the volume. */
     @Test
     void giverServesAgainWhicheverResourceCannotStop() {
         List<String> kinds = revertedKinds();

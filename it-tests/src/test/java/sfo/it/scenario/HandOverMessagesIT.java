@@ -72,7 +72,7 @@ class HandOverMessagesIT extends Scenario {
         for (Message message : Message.values()) {
             for (Hold.When when : Hold.When.values()) {
                 for (Disruption disruption : Disruption.values()) {
-                    // A permit lasts 15 s. A longer partition would need an operator.
+                    // Only a freeze may outlast the 15 s permit, because a partition that long would need an operator.
                     boolean outlasts = disruption.name().endsWith("FROZEN") && random.nextInt(4) == 0;
                     all.add(new Round(seed, message, when, disruption, outlasts ? 19_000 : 200 + random.nextInt(4000)));
                 }
@@ -86,7 +86,7 @@ class HandOverMessagesIT extends Scenario {
     @ParameterizedTest
     @MethodSource("rounds")
     void twoAppliancesNeverServeAtOnce(Round round) throws InterruptedException {
-        System.out.println(round); // Reports identify an invocation only by its number.
+        System.out.println(round); // Print the round, because test reports identify an invocation only by its number.
         if (round.disruption() == Disruption.CLOCKS_JUMP) {
             cluster.nodes().forEach(Node::killAgent);
             skewClocks(Duration.ZERO);

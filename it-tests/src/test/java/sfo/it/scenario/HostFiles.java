@@ -93,7 +93,10 @@ final class HostFiles {
         }
     }
 
-    /** Makes rsync with matching arguments create {@code /run/held} and wait until it is deleted, unless it exists already. */
+    /**
+     * Wraps rsync so that a call with matching arguments creates {@code /run/held} and waits until that file is
+     * deleted. If the file already exists, the call does not wait.
+     */
     static void holdRsync(Node node, String pattern) {
         node.sh("""
     cd %s; cp /usr/bin/rsync real-rsync

@@ -54,7 +54,10 @@ class InterfaceChangeOnHostsIT extends Scenario {
         assertServes(ADDRESS);
     }
 
-    /** The storage NIC's switch port joins the clients' network, where the old interface would answer a probe. */
+    /**
+     * Moves the interface to the storage NIC, after connecting that NIC to the clients' network. The old interface is
+     * on the same network, and would answer a probe of the address.
+     */
     private void changeNicUnderALease() {
         a.sfo.must("group set demo -y --lease 5");
         lan().sh("ip link set p1a master br0; ip link set p1b master br0");

@@ -16,7 +16,7 @@ class LargeVolumeIT extends Scenario {
     void isGrownDrilledAndMoved() {
         serve(localServers().tools("mkfs.btrfs").withoutVolume());
         cluster.nodes().forEach(node -> node.sh("mkdir /run/large; mount -t tmpfs -o size=101T large /run/large"));
-        // The volume starts smaller, because a first sync also visits the holes.
+        // Create a smaller volume and grow it, because the initial sync also scans the holes of a sparse backing.
         cluster.createVolumeAndShares("--size 64G --fs btrfs --backing a=/run/large/disk --backing b=/run/large/disk");
         cluster.awaitReady(a);
         RunningClient writer = cluster.startWriter("records");

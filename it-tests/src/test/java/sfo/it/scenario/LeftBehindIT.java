@@ -35,7 +35,7 @@ class LeftBehindIT extends Scenario {
         b.sfo.awaitDryRun(reply -> reply.codes().contains("PEER-ALIVE"), "failover demo");
         assertThat(embedded().answering()).isEmpty();
 
-        // An appliance that responds may have continued standalone, which an override alone does not accept.
+        // The override also needs --accept-loss, because a still responds and may have continued standalone.
         String reason = "a hangs, its cable is pulled";
         assertThat(b.sfo.expect(3, "failover demo --override", reason).codes()).containsExactly("MIRROR-BEHIND");
         b.sfo.must("failover demo --accept-loss --override", reason);

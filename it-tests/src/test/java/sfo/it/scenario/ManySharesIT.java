@@ -19,7 +19,7 @@ import sfo.it.cluster.Scenario;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** A thousand shares and a hundred disks are taken over by as many processes as twenty and two. */
+/** A failover of 1,000 shares and 100 LUNs starts about as many processes as a failover of 20 shares and 2 LUNs. */
 @LongTest
 @HostTest
 @ResourceLock("processors")

@@ -17,7 +17,7 @@ class MoveAmongThreeIT extends Scenario {
         serve(simulatedHosts().nodes("a", "b", "c").withoutVolume());
         Node c = cluster.node("c");
         c.sfo.awaitDryRun("move demo --to b");
-        c.sfo.expect(2, "move demo"); // There are two standbys.
+        c.sfo.expect(2, "move demo"); // With two standbys, the command needs --to.
         c.sfo.must("move demo --to b");
         assertThat(embedded().answering()).containsExactly(b);
 

@@ -72,7 +72,7 @@ class NamespaceLabIT extends Scenario {
 
     @Test
     void aDumpChangesOnlyWhenTheHostDoes() {
-        // The kernel adds the routes to link-local addresses after duplicate address detection.
+        // Wait for duplicate address detection, after which the kernel adds routes that would change the dump.
         until("no address is tentative", () -> b.sh("ip -6 addr show tentative").isEmpty());
         b.sh("ip netns add g");
         var before = b.dump();

@@ -96,12 +96,12 @@ class NetworkFaultsIT extends Scenario {
         reuse(localServers());
         lan().sh("ip link set p1a mtu 9000; ip link set p1b mtu 9000");
         cluster.nodes().forEach(node -> node.sh("ip link set eth1 mtu 9000"));
-        a.sfo.must("cdp resync demo/tank -y"); // A new connection uses the larger segments.
+        a.sfo.must("cdp resync demo/tank -y"); // Resync to open a new connection, which uses the larger TCP segments.
         cluster.awaitMirrors(a, b);
         assertThat(b.sfo.check().codes()).doesNotContain("PATH-MTU");
 
         lan().sh("ip link set p1b mtu 1500");
-        // Virtual NICs pass oversized packets that are marked for segmentation offload.
+        // Disable segmentation offload, because virtual NICs pass oversized packets that are marked for it.
         a.sh("ip link set eth1 gso_max_segs 1");
         dropOnSwitch("forward", "oifname p1b meta length > 1500");
         assertThat(b.sfo.check().codes()).contains("PATH-MTU");

@@ -66,7 +66,8 @@ class NewerVersionIT extends Scenario {
         a.agent.useMain(TestAgent.class);
         a.start();
         until("b logs the unknown message", () -> {
-            TestAgent.tell(a, "say b later"); // Messages are dropped until the agents are connected.
+            // Send repeatedly, because messages are dropped until the agents are connected.
+            TestAgent.tell(a, "say b later");
             return b.log().contains(TestAgent.Word.class.getName());
         });
         assertThat(b.sfo.status().state()).isEqualTo("FAILED_OVER");

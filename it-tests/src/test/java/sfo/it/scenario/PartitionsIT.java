@@ -98,7 +98,7 @@ class PartitionsIT extends Scenario {
         healAndVerify();
     }
 
-    /** No probe is answered, so the only evidence is the traffic that a sends by itself. */
+    /** Appliance a never receives b's probes, so only its unsolicited traffic shows that it is alive. */
     @Test
     void theActiveApplianceReceivesNothingFromTheStandby() {
         lan().drop(b, Switch.ports(b), Switch.ports(a));

@@ -118,7 +118,7 @@ class PowerCutIT extends Scenario {
         assertWritersContinueWithoutLoss();
         assertThat(HostDump.differences(before, b.dump())).isEmpty();
 
-        // The link check sends the first frames, once the volumes and servers are up.
+        // The first frames from b must come from its link check, which runs once the volumes and servers are up.
         Instant linkCheck = Journals.lastIntent(b, "wire.");
         assertThat(linkCheck).isBetween(cut, undo);
         assertThat(watch.times(b)).isNotEmpty().allMatch(linkCheck::isBefore);

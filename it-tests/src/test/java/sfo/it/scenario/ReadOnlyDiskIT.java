@@ -42,7 +42,7 @@ class ReadOnlyDiskIT extends Scenario {
 
         repairAndRestart();
         b.sfo.awaitState("STANDING_BY");
-        // The agent could not store when a last responded.
+        // --accept-loss is needed, because b could not store the time of a's last response.
         b.sfo.must("failover demo --accept-loss");
         embedded().assertServes(b, "acknowledged");
     }

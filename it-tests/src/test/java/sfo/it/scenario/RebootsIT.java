@@ -105,7 +105,7 @@ class RebootsIT extends Scenario {
         assertThat(embedded().answering()).isEmpty();
         Reply reply = b.sfo.run("failover demo");
         if (reply.exit() != 0) {
-            // b may be unable to prove that a did not continue during the reboot.
+            // The refusal is valid: appliance a could have continued standalone while b rebooted.
             assertThat(reply.codes()).containsExactly("MIRROR-BEHIND");
             b.sfo.must("failover demo --accept-loss");
         }

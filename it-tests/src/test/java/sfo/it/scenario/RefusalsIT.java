@@ -67,7 +67,7 @@ class RefusalsIT extends Scenario {
 
     @Test
     void failoverWithoutCarrier() throws IOException {
-        // In the other order, b could prove that a is down before its cable is pulled.
+        // Pull b's cable first. Otherwise b might prove that a is down while it still has a carrier.
         embedded().world.cutLink("b", World.SWITCH);
         a.cutPower();
         Reply reply = refused(b, "failover demo");

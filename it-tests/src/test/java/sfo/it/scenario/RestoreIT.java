@@ -54,7 +54,8 @@ class RestoreIT extends Scenario {
     @Test
     void servesAReplacedShareDirectory() {
         reuse(localServers());
-        a.sfo.must("alert set --webhook http://127.0.0.1:9/"); // Monitoring needs a channel.
+        // Configure a channel, because the agent tracks alerts only if it has one.
+        a.sfo.must("alert set --webhook http://127.0.0.1:9/");
         a.sh("cd " + TANK + "; mv data old");
         writeLetter(a, "data");
         a.sfo.awaitReason("SHARE-REPLACED");

@@ -76,7 +76,7 @@ class ReturnsOnHostsIT extends Scenario {
             a.start();
         });
         assertThat(WallClock.isOff(a.sfo.status().json().path("members"))).isTrue();
-        a.agent.environment.clear(); // The next agent has the real clock.
+        a.agent.environment.clear(); // Give the next agent the real clock again.
     }
 
     @Test

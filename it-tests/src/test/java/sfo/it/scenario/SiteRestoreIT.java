@@ -153,7 +153,7 @@ class SiteRestoreIT extends Scenario {
         assertThat(held.join().exit()).isZero();
         assertThat(a.sh("cd /run/vault; cat luns/disk; ls data")).isEqualTo("before\n");
 
-        // On a disk of this size, the saved blocks may take 66 MiB.
+        // Use a small disk, which limits the blocks saved during a sync to 66 MiB. The overwrite below exceeds that.
         a.sh("mount -t tmpfs -o size=260M small " + a.data() + "/sync");
         String overwrite = "yes | dd of=" + TANK + "/large bs=1M count=72 iflag=fullblock conv=notrunc,fsync";
         a.sh(overwrite);

@@ -95,7 +95,7 @@ class SmbFeaturesIT extends Scenario {
         assertEveryFeatureWorks(version, "on-a");
 
         cluster.awaitMirrors(a, b);
-        a.sh("sync -f " + TANK); // Samba does not flush extended attributes.
+        a.sh("sync -f " + TANK); // Flush before the power cut, because Samba does not flush extended attributes.
         cluster.failOverTo(b, "--skip", "smb:old stuff");
         assertEveryFeatureWorks(version, "on-b");
         assertThat(clients.smbError("old stuff", "ls", OWNER)).contains("NT_STATUS_BAD_NETWORK_NAME");

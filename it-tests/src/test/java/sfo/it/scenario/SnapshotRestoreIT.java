@@ -138,7 +138,9 @@ class SnapshotRestoreIT extends Scenario {
         moveRestoreAndUndo();
     }
 
-    /** The image of the ext4 volume is a clone, or waits for the sync, depending on this machine's file system. */
+    /**
+     * An ext4 snapshot is exempt: depending on this machine's file system, it is either a clone or waits for the sync.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"btrfs", "zfs", "ext4"})
     void snapshotsAndRestoresDoNotWaitForASync(String fileSystem) {

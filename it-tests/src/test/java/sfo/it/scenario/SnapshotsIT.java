@@ -73,7 +73,7 @@ class SnapshotsIT extends Scenario {
         var before = b.dump();
         a.sh("echo early >" + TANK + "/early");
         awaitSnapshot();
-        b.sfo.must("check demo"); // A lag within the interval is normal.
+        b.sfo.must("check demo"); // The check passes, because a lag within the snapshot interval is normal.
         a.sh("echo late | dd conv=fsync of=" + TANK + "/late");
         a.cutPower();
         assertThat(b.sfo.expect(3, "failover demo").out())

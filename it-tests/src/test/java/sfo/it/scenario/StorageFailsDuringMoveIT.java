@@ -47,7 +47,7 @@ class StorageFailsDuringMoveIT extends Scenario {
 
     @Test
     void rollsBackWhenTheReceiversDaemonHangs() {
-        // The promotion starts a second daemon, the front end. This stops the first one at that moment.
+        // Wrap the program, so that the core daemon is frozen when the promotion starts the front-end daemon.
         b.sh("""
                 program=$(command -v qemu-storage-daemon); mkdir /run/real; cp $program /run/real
                 cat >/run/stopper <<END

@@ -121,7 +121,7 @@ class StrangeToolsIT extends Scenario {
         Files.writeString(directory.resolve("wrapper"), wrapper);
         b.sh("cd %s; cp %s %s; chmod 755 . wrapper; mount --bind wrapper %2$s".formatted(directory, tool, name));
         Reply reply = command.get();
-        b.sh("umount --lazy " + tool); // The agent may be running the tool.
+        b.sh("umount --lazy " + tool); // Unmount lazily, because the agent may be running the tool.
         return reply;
     }
 }

@@ -66,7 +66,8 @@ class SwitchPortsIT extends Scenario {
 
     private void addSpareNic() {
         long host = cluster.real().lab.sandbox("b").pid();
-        // The switch's own process namespace cannot see the appliance.
+        // Enter only the switch's network namespace, because the appliance is not visible in the switch's PID
+        // namespace.
         String at = lan().command(List.of()).get(2);
         Shell.LOCAL.sh(
                 "nsenter -t %s -n ip link add p2b up master br0 address fe:ff:ff:ff:02:0c type veth peer name eth2 netns %d"

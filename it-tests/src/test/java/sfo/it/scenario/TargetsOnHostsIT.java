@@ -54,10 +54,10 @@ class TargetsOnHostsIT extends Scenario {
                 </target>
                 """.formatted(IQN, IMPORTED_SECRET, SERIAL));
         String command = "target import demo " + file + " --root /old=tank:data -y";
-        a.sfo.expect(3, command); // The data has not been copied.
+        a.sfo.expect(3, command); // Refused, because the data has not been copied yet.
         a.sh("cd " + TANK + "/data; head -c 16M /dev/zero | tr '\\0' A >disk.img; sync disk.img");
         a.sfo.must(command);
-        a.sfo.expect(3, command); // The target exists.
+        a.sfo.expect(3, command); // Refused, because the target already exists.
         Files.delete(file);
     }
 

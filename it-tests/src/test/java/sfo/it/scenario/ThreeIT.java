@@ -111,7 +111,7 @@ class ThreeIT extends Scenario {
         return reply;
     }
 
-    /** Akka admits no new incarnation while a member is unreachable. */
+    /** Restarted agents must work although Akka does not let them rejoin its cluster while a member is unreachable. */
     @Test
     void agentsRestartWhileAThirdMemberIsDown() {
         c.cutPower();
@@ -127,7 +127,7 @@ class ThreeIT extends Scenario {
         cluster.start();
     }
 
-    /** It may have forgotten an earlier vote. */
+    /** A member that has lost its journal must abstain, because it may have forgotten an earlier vote. */
     @Test
     void memberThatLostItsJournalVotesOnlyAfterResolve() {
         a.cutPower();
