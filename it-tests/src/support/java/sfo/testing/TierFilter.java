@@ -36,7 +36,7 @@ public final class TierFilter implements PostDiscoveryFilter {
             String topLevelClass = method.getClassName().replaceAll(".*\\.|\\$.*", "");
             return FilterResult.includedIf(selects(Tier.of(test.getTags()), topLevelClass, method.getMethodName()));
         }
-        // ArchUnit rules are fields. JUnit removes an excluded class only if it has no children.
+        // Keep containers. Tests without a method are ArchUnit rules, which belong to the quick tier.
         return FilterResult.includedIf(!test.isTest() || selects(Tier.QUICK, "", ""));
     }
 

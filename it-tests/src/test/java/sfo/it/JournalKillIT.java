@@ -27,7 +27,7 @@ class JournalKillIT extends Scenario {
     @Test
     @LongTest
     void survivesAKill(@TempDir Path data) throws Exception {
-        // Unlike Process.destroyForcibly, this leaves the output readable.
+        // Kill through the ProcessHandle, because Process.destroyForcibly would also close the output stream.
         writeAndInterrupt(12, data, () -> Shell.LOCAL, ProcessHandle::destroyForcibly);
     }
 

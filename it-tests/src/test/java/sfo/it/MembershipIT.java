@@ -135,7 +135,8 @@ class MembershipIT extends Scenario {
         restartActors(b);
         awaitMembers(BOTH_UP, b, a);
 
-        // Akka alone would wait for its connections to a until TCP gives up.
+        // The restart must complete while a is frozen. By itself, Akka would wait until its TCP connections to a time
+        // out.
         a.freeze();
         awaitMembers("a=unreachable b=up", b);
         restartActors(b);

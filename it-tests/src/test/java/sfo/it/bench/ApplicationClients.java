@@ -58,7 +58,7 @@ final class ApplicationClients {
         mounts.forEach((label, mount) -> start(label, true, program -> mount));
         startOnSmb("SMB", false, "docs");
         if (smbShares.contains("continuous")) {
-            // A soft mount gives up after 10 s, and repeats no request.
+            // Use a hard mount, because a soft mount gives up after 10 s and does not retry requests.
             startOnSmb("continuous SMB", true, "continuous", "hard");
         }
         renewIdleAndDeadClients();
@@ -98,7 +98,10 @@ final class ApplicationClients {
         return List.of(client.mount(Protocol.NFS4, "export"), client.mount(Protocol.SMB, "docs"));
     }
 
-    /** Both clients write a file, so the servers know them and neither lease is about to end. One then loses its power. */
+    /**
+     * Makes the idle and the dead client write files, so that the servers know both and their leases are fresh. Then
+     * cuts the dead client's power.
+     */
     void renewIdleAndDeadClients() {
         dead.switchOn();
         writeFiles(dead, mountShares(dead));

@@ -108,7 +108,7 @@ public final class Benchmark {
         figures.computeIfPresent(name, (key, figure) -> new Figure(name, figure.unit(), figure.runs(), limit));
     }
 
-    /** Compares, and leaves the baseline out of the report. */
+    /** Makes the baseline's median the limit of a figure, and removes the baseline from the report. */
     void compareAndDrop(String name, String baseline) {
         compare(name, baseline);
         figures.remove(baseline);

@@ -106,7 +106,7 @@ final class DiskBenchmark {
             String onFile = work.onFile + (work.onFile.contains("libaio") ? " --iodepth=" + work.depth : "");
             fio(work, PLAIN, onFile + " --filename=" + plain());
             fio(work, "through FUSE", onFile + " --filename=" + Cluster.TANK + "/bench");
-            // This engine sends a flush only for fsync.
+            // Use fsync instead of fdatasync, because fio's NBD engine sends a flush only for fsync.
             fio(
                     work,
                     "at the NBD socket",

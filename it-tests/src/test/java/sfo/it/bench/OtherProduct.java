@@ -17,7 +17,10 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.Unchecked;
 import sfo.ops.exec.Exec;
 
-/** Products that move an address, with their default timings and without fencing. Each has a script of its name. */
+/**
+ * Other products that move an address, with their default timings and without fencing. Each has a script with the same
+ * name.
+ */
 enum OtherProduct {
     /** Moves only the address. */
     KEEPALIVED("keepalived"),

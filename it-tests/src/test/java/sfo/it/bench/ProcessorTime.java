@@ -16,7 +16,7 @@ record ProcessorTime(Duration agent, Duration commands, Duration others) {
         Duration agent = Duration.ZERO;
         Duration commands = Duration.ZERO;
         Duration others = Duration.ZERO;
-        // A listed process may have ended before it is read.
+        // Ignore errors from cat, because a listed process may exit before its file is read.
         for (String stat :
                 node.sh("cat /proc/[0-9]*/stat 2>/dev/null || :").lines().toList()) {
             String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");

@@ -49,9 +49,10 @@ class ChaosIT extends Scenario {
             Node active = run.appliance(Episode.Role.ACTIVE);
             Node standby = run.appliance(Episode.Role.STANDBY);
 
-            // The two clients lock different files if the file is replaced between their requests.
+            // Keep replacing the lock file, so that the two clients lock different files and both succeed.
             active.sh("cd " + TANK + "/data/smb; for i in $(seq 150); do cp -p lock new; mv new lock; sleep 0.1; done");
-            // The address gate would silence the address in the standby's own network namespace.
+            // Give the address a second owner. Use a new network namespace, because the agent's packet filter blocks
+            // the address in the standby's own namespace.
             standby.sh("""
                     ip netns add second
                     ip link add link eth0 name second netns second type macvlan

@@ -10,7 +10,10 @@ import sfo.it.cluster.Cluster;
 import sfo.it.cluster.client.NativeProgram;
 import sfo.protocol.model.IscsiTarget;
 
-/** The clients of a run. Library clients record every request in the history, because no cache hides its result. */
+/**
+ * The clients of a run. The library-based clients have no cache, so the history records the server's result for each of
+ * their requests.
+ */
 final class Clients implements AutoCloseable {
     private static final int SLOTS = 256;
     private static final long PACE_MILLIS = 100;

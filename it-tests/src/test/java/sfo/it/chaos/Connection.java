@@ -43,7 +43,7 @@ final class Connection implements AutoCloseable {
 
     @Override
     public void close() {
-        // The client exits at the end of its input.
+        // Process.destroy also closes the client's input, which makes the client exit.
         process.ifPresent(Process::destroy);
         process = Optional.empty();
     }

@@ -58,7 +58,10 @@ record Episode(int number, List<Injection> injections, boolean brief, List<Repai
         return new Episode(number, injections, random.nextInt(3) == 0, repairs);
     }
 
-    /** Whether the manual promises service: for one fault, or for several of one appliance that does not serve. */
+    /**
+     * Whether the manual promises service during this episode. It does for certain single faults of the active
+     * appliance, and for any faults that affect only the standby or only the witness.
+     */
     boolean promisesService() {
         List<Injection> harmful = injections.stream()
                 .filter(one -> one.action() != Action.CLOCK_STEP)

@@ -202,8 +202,8 @@ final class Run implements AutoCloseable {
     }
 
     /**
-     * The time limit for recovery. DRBD is cut off from a hung disk only after the time that its driver may need to
-     * recover it.
+     * The time limit for recovery. It is longer for a hung disk below DRBD, because the disk's driver first gets time
+     * to recover the disk.
      */
     private Duration limit(Episode episode) {
         boolean hangs = episode.injections().stream().anyMatch(injection -> injection.action() == Action.DISK_HUNG);

@@ -130,7 +130,7 @@ public abstract class Cluster implements AutoCloseable {
         if (!active.sfo.awaitServing().group().at("/definition/volumes").isEmpty()) {
             awaitMirrors(active, standby);
         }
-        // A pair with a lease and no witness never has a majority without its active appliance.
+        // Accept NO-MAJORITY in a pair: with a lease and no witness, the standby alone is never a majority.
         standby.sfo.awaitCheck(check ->
                 check.exit() == 0 || (nodes().size() == 2 && check.blockers().equals(List.of("NO-MAJORITY"))));
     }

@@ -92,7 +92,7 @@ public final class EmbeddedNode extends LocalNode {
 
     @Override
     protected void switchOn() {
-        // A member's agent switches its own host on. A witness's agent opens no host.
+        // Only a witness's host must be switched on here. A member's agent does that when it opens its host.
         if (isWitness()) {
             Unchecked.run(() -> world.switchOn(name()));
         }

@@ -71,16 +71,18 @@ final class NamespaceNode extends LocalNode {
     public void signalAgent(String signal) {
         super.signalAgent(signal);
         if (agentRuns() && !signal.equals("STOP")) {
-            // nsenter stops when its child does, and would never reap it.
+            // Resume nsenter too. It stops when its child stops, and would otherwise never reap the child.
             signal(process().toHandle(), "CONT");
         }
     }
-    /** Daemons that serve block devices keep running, because the shared kernel's writeback would wait for them. */
+    /**
+     * Leaves the daemons that serve block devices running, because the shared kernel's writeback would block on them.
+     */
     @Override
     public void freeze() {
         Faults.happened();
         network.unplug(this);
-        // Some of the listed processes have exited by then.
+        // Ignore errors from kill, because some of the listed processes have exited by the time it runs.
         sh(
                 "kill -STOP $(ps -e -o pid=,comm= | awk -v self=$$ '$1 != 1 && $1 != self && $2 !~ /^(qemu-storage|nbd)/ { print $1 }') || :");
     }

@@ -117,7 +117,7 @@ public abstract class Node implements Shell {
     protected abstract void startAgent(String... properties);
 
     public abstract boolean hasPower();
-    /** Returns when only its disks remain. */
+    /** Cuts the power, and returns once everything on the appliance has stopped. Its disks remain. */
     public abstract void cutPower();
 
     public abstract boolean agentRuns();
@@ -127,7 +127,7 @@ public abstract class Node implements Shell {
     }
     /** Sends a signal such as {@code STOP} to the agent alone, if it runs. */
     public abstract void signalAgent(String signal);
-    /** Kills the agent alone. What it serves continues. */
+    /** Kills only the agent. The groups that it serves keep running. */
     public final void killAgent() {
         if (agentRuns()) {
             Faults.happened();
@@ -159,7 +159,10 @@ public abstract class Node implements Shell {
     public abstract void freeze();
 
     public abstract void thaw();
-    /** Sets the offset of the wall clock. Without a kernel of its own, the first call must precede the agent's start. */
+    /**
+     * Sets the offset of the wall clock. If the appliance has no kernel of its own, make the first call before its
+     * agent starts.
+     */
     public abstract void setClock(Duration offset);
     /** The host's state by section, read without the product, for {@code HostDump.differences}. */
     public abstract NavigableMap<String, NavigableSet<String>> dump();

@@ -145,7 +145,7 @@ public final class Operator {
         }
         return new Status(json.has("body") ? json.get("body") : json, node.groupName());
     }
-    /** Waits until the agent answers with a status that is wanted. */
+    /** Waits until the agent answers with a status that satisfies {@code wanted}. */
     public Status await(String description, Predicate<Status> wanted) {
         return Wait.until(
                 "on " + node + ", " + description,

@@ -82,7 +82,7 @@ public final class Switch implements Network, Shell {
     }
 
     private static String dropping(String from, String to) {
-        // Only the forward hook knows both ports.
+        // A rule that names both ports needs the forward hook, because no other hook sees both.
         String hook = to.equals(ANY) ? "prerouting" : from.equals(ANY) ? "postrouting" : "forward";
         return "chain %s { type filter hook %s priority 0; %s %s drop; }%n"
                 .formatted(hook, hook, matching("iifname", from), matching("oifname", to));

@@ -16,7 +16,7 @@ public final class Wait {
     public static void until(String description, Callable<Boolean> condition) {
         until(description, LIMIT, condition, met -> met);
     }
-    /** Returns the first value that is wanted. A timeout reports the last one. */
+    /** Polls until a value satisfies the predicate, and returns that value. A timeout reports the last value seen. */
     public static <T> T until(String description, Callable<T> probe, Predicate<T> wanted) {
         return until(description, LIMIT, probe, wanted);
     }

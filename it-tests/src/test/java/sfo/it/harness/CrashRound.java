@@ -77,7 +77,7 @@ public record CrashRound(
         List<String> steps = List.copyOf(needs.keySet());
         List<String> failover = points("", steps, random);
         List<String> giver = points("undo-", steps, random);
-        // A receiver also starts the mirror.
+        // The receiver of the undo has one more step, which starts the mirror.
         List<String> more =
                 Stream.concat(steps.stream(), Stream.of("storage.mirror.tank")).toList();
         List<String> receiver = points("", more, random);
@@ -97,7 +97,7 @@ public record CrashRound(
                     giving,
                     recovery(giving, what, needs, random),
                     receiving,
-                    // A receiver that has not opened rolls back, even without a boot.
+                    // Always pass APPLIANCE: a receiver that has not opened rolls back even if only its agent crashed.
                     recovery(receiving, Loss.APPLIANCE, needs, random));
             String name = "seed " + seed + ", " + (i + 1) + " of " + every + ": " + round;
             tests.add(DynamicTest.dynamicTest(name, () -> {
@@ -107,7 +107,7 @@ public record CrashRound(
                     throw notPlayed;
                 } catch (Exception | AssertionError e) {
                     System.out.println("not good: " + name + ": " + e.getMessage());
-                    // Reports identify a dynamic test only by its number.
+                    // Add the round's name, because test reports identify a dynamic test only by its number.
                     throw new AssertionError(name + ": " + e.getMessage(), e);
                 }
                 System.out.println("good: " + name);
@@ -130,7 +130,10 @@ public record CrashRound(
         return needs;
     }
 
-    /** A point that the restarted agent will reach. It continues the operation, but rolls a failover back after a boot. */
+    /**
+     * Chooses a second crash point that the restarted agent will reach. The agent continues the interrupted operation,
+     * except that it rolls a failover back after a reboot.
+     */
     private static String recovery(String first, Loss what, Map<String, Set<String>> needs, Random random) {
         boolean undo = first.startsWith("undo-");
         String point = first.substring(undo ? "undo-".length() : 0, first.indexOf(':'));
@@ -138,7 +141,7 @@ public record CrashRound(
         List<String> below = List.copyOf(needs.getOrDefault(step, Set.of()));
         boolean last = needs.values().stream().noneMatch(before -> before.contains(step));
         if (last && !undo && point.equals("after-success")) {
-            return ""; // The outcome is stored together with the last step.
+            return ""; // Nothing is left to recover, because the outcome is stored together with the last step.
         }
         List<String> next = new ArrayList<>();
         if (undo || what == Loss.AGENT) {
@@ -150,7 +153,7 @@ public record CrashRound(
                             .toList();
             next.addAll(points(prefix, later, random));
             if (point.equals("after-success")) {
-                // The next intents are stored together with this success.
+                // Skip the before-intent points, because the next intents were stored together with this success.
                 next.removeIf(p -> p.startsWith(prefix + "before-intent:"));
             } else {
                 // The step is repeated, but its intent is stored only once.

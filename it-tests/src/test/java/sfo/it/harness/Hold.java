@@ -73,7 +73,7 @@ public final class Hold extends RemoteInstrument {
             if (!Files.readString(wanted).equals(when + " " + said.getClass().getSimpleName())) {
                 return;
             }
-            // Only one thread succeeds.
+            // The move succeeds for only one thread, so only one message is held.
             Files.move(wanted, held);
         } catch (NoSuchFileException nothingIsWanted) {
             return;

@@ -50,19 +50,19 @@ public final class WireWatch implements AutoCloseable {
         return samples;
     }
 
-    /** Ends the watch. No other appliance has answered, and never two at once. */
+    /** Ends the watch, and asserts that only the allowed appliances answered, and never two at once. */
     public void assertOneAtATime(Node... allowed) {
         assertThat(finish())
                 .allMatch(nodes -> nodes.size() <= 1 && List.of(allowed).containsAll(nodes));
         assertThat(samples).as("an appliance has answered").anyMatch(nodes -> !nodes.isEmpty());
     }
 
-    /** Ends the watch. This appliance alone has answered, in every sample. */
+    /** Ends the watch, and asserts that this appliance and no other answered in every sample. */
     public void assertUninterrupted(Node active) {
         assertThat(finish()).containsExactly(List.of(active));
     }
 
-    /** Ends the watch. No appliance has answered. */
+    /** Ends the watch, and asserts that no appliance answered. */
     public void assertSilent() {
         assertThat(finish()).containsExactly(List.of());
     }

@@ -100,7 +100,7 @@ final class Application implements Workload {
                         .toList());
     }
 
-    /** The program exits at the end of its input. One that hangs ends with its client. */
+    /** Closes the program's input, which makes it exit. A hung program ends when its client machine stops. */
     @Override
     public void close() {
         process.ifPresent(running -> Unchecked.run(running.getOutputStream()::close));

@@ -73,7 +73,7 @@ public final class Mount {
             case NFS3, NFS4 -> mount(List.of("nosharecache"));
             case SMB -> mount(List.of("nosharesock"));
             case ISCSI -> {
-                // All mounts of a device share one cache.
+                // Drop the page cache, because a new mount of the same device would share it.
                 String shared = mount(List.of());
                 client.sh("sync -f " + shared + "; echo 3 >/proc/sys/vm/drop_caches");
                 yield shared;

@@ -7,7 +7,10 @@ public enum Protocol {
     NFS3,
     /** Version 4.2. */
     NFS4,
-    /** As an unknown user, whom a guest share accepts, unless the options name a user or {@code guest}. */
+    /**
+     * Logs in as an unknown user, which a guest share accepts. The mount options can name a user or {@code guest}
+     * instead.
+     */
     SMB,
     /** ext4 on a target's first LUN, through open-iscsi. */
     ISCSI;

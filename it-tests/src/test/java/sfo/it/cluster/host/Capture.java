@@ -25,7 +25,8 @@ public final class Capture implements AutoCloseable {
     }
 
     public static Capture start(Shell network, String filter) throws IOException {
-        // Each frame takes a whole snapshot length in the buffer. With the defaults, only eight would fit.
+        // Set -s and -B, because every frame occupies the full snapshot length in tcpdump's buffer. With the defaults,
+        // only eight frames would fit.
         List<String> argv =
                 List.of("tcpdump", "-iany", "-neltt", "--immediate-mode", "-s1600", "-B16384", "-Zroot", filter);
         Process process = new ProcessBuilder(network.command(argv)).start();

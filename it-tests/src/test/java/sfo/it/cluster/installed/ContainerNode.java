@@ -138,7 +138,7 @@ public final class ContainerNode extends Node {
 
     /** @param verb {@code poweroff} or {@code reboot}. After either, the container is off until the next {@link #boot} */
     public void shutDown(String verb) {
-        // The shutdown may kill the command.
+        // Ignore the exit code, because the shutdown may kill the command.
         Exec.Output asked = exec("systemctl", verb);
         Wait.until(this + " shuts down after " + asked, () -> !hasPower());
         cutPower();

@@ -47,7 +47,10 @@ public final class Distribution {
         return Path.of(built.out().strip());
     }
 
-    /** What apt would download with the package. The machines reach no mirror, so their image has it already. */
+    /**
+     * The packages that apt would download with the product. The image includes them, because the machines cannot reach
+     * a package mirror.
+     */
     private static String dependencies() {
         return Shell.LOCAL.output("dpkg-deb", "--show", "--showformat=${Depends}, ${Recommends}", PACKAGE.toString());
     }

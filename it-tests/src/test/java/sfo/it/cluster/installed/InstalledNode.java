@@ -16,8 +16,9 @@ import sfo.it.cluster.machine.MachineCluster;
 import sfo.it.cluster.machine.MachineNode;
 
 /**
- * A Debian server with the product's package in root's home directory. A scenario can install it as the manual says.
- * Otherwise the first {@link #start} does, with the cluster's settings. From then on, systemd starts the agent at every boot.
+ * A Debian server with the product's package in root's home directory. A scenario can install the package as the manual
+ * says. Otherwise the first {@link #start} installs it with the cluster's settings. From then on, systemd starts the
+ * agent at every boot.
  */
 public final class InstalledNode extends MachineNode {
     /** Building the class archives is slow in user-mode Linux. */

@@ -52,8 +52,9 @@ public class UserModeLinux implements Shell, AutoCloseable {
     private static final int CONSOLE_LINES = 20;
 
     /**
-     * Process 1 of the machine's namespace. The relays end with it, so no client waits for a machine without power, and their
-     * keep-alives notice a reboot. The machine's memory is a file in TMPDIR.
+     * The script that runs as process 1 of the machine's namespace. Its socat relays end with it, so no client waits
+     * for a machine without power. The relays use TCP keep-alives to detect a reboot. The machine's memory is a file in
+     * TMPDIR.
      */
     private static final String LAUNCH = """
             home=$0 address=$1; shift
@@ -205,7 +206,8 @@ public class UserModeLinux implements Shell, AutoCloseable {
     }
 
     public final void awaitBoot(Duration limit) {
-        // A connection that begins before the machine's network is up would wait for TCP's back-off.
+        // Use a short connect timeout, because an attempt made before the machine's network is up would wait for TCP's
+        // back-off.
         String probe = "socat -u /dev/null TCP:10.79.0." + number + ":7000,connect-timeout=0.2";
         Wait.until(name + " boots", limit, this::endOfConsole, console -> !hasPower() || network.succeeds(probe));
         output("true");
