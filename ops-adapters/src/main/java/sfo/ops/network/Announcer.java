@@ -129,7 +129,7 @@ final class Announcer implements AutoCloseable {
 
     private void refresh(Key key, Running one) {
         long pause = REFRESH.toMillis();
-        // A fixed delay does not catch up on the runs that were missed during a hang.
+        // Use a fixed delay, not a fixed rate, so that the runs missed during a hang are not made up afterwards.
         one.repeat(
                 timer.scheduleWithFixedDelay(() -> again(key, one, one::refresh), pause, pause, TimeUnit.MILLISECONDS));
     }

@@ -28,7 +28,7 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
     static final String MAC = "mac";
     static final String ADDRESSES = "addresses";
     static final String STATE = "state";
-    /** Absent for a macvlan, as in the checkpoints of earlier releases. */
+    /** The fact that marks an ipvlan. It is absent for a macvlan, to match the checkpoints of earlier releases. */
     private static final String IPVLAN = "ipvlan";
 
     private final Ip ip;
@@ -109,7 +109,8 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
     @Override
     public void apply(ClosedInterface resource, Call step) throws HostException {
         Nic nic = nic(resource.definition(), resource.appliance());
-        // The servers start after this step, so the NFS grace period does not run out while the port blocks.
+        // Wait for the switch port now, before the servers start, so that the NFS grace period does not run out while
+        // the port blocks.
         Call call = free.awaitPort(resource.definition(), nic, step);
         announcer.stop(Namespace.of(resource.group()), resource.definition().slot());
         if (nic.use() == Nic.Use.SHARED) {

@@ -89,7 +89,8 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
         if (nic.use() == Nic.Use.SHARED) {
             return ports.awaitForwarding(slot, nic.device(), call);
         }
-        // The lock keeps the NIC from moving during the wait. Another step may hold it for its own wait.
+        // The lock keeps the NIC from moving during the wait. Waiting for the lock does not count against the deadline,
+        // because another step may hold it while waiting for the same port.
         Duration left = call.left();
         ReentrantLock lock = spare(nic.device());
         lock.lock();

@@ -32,7 +32,7 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
     /** The end of each group's lease as last written to the kernel. */
     private final Map<String, Long> written = new ConcurrentHashMap<>();
 
-    /** The groups in which this agent has replaced whatever lease an earlier one left. */
+    /** The groups for which this agent has replaced any lease that an earlier agent process left. */
     private final Set<String> adopted = ConcurrentHashMap.newKeySet();
 
     LeaseAdapter(Exec exec) {
@@ -131,7 +131,8 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         if (host.call(() -> renew(group.interfaces(), nanos, runs), call)) {
             written.put(group.name(), nanos);
         } else if (!adopted.contains(group.name())) {
-            // A missing interface must not leave an extended lease on the other one.
+            // Set each interface's lease separately, so that one missing interface does not leave an earlier agent's
+            // longer lease on another.
             for (FailoverInterface slot : group.interfaces()) {
                 host.call(() -> renew(List.of(slot), nanos, false), call);
             }

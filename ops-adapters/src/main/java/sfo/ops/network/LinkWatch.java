@@ -54,7 +54,7 @@ final class LinkWatch implements AutoCloseable {
         while (!closed) {
             try (RawSocket events = RawSocket.linkEvents(host, Call.within(WAIT))) {
                 readCarriers();
-                changed(listener); // Events may have been missed.
+                changed(listener); // Notify now, because events may have been missed before the socket opened.
                 while (!closed) {
                     RawSocket.await(List.of(events), WAIT.toMillis());
                     Optional<byte[]> event = events.receive();
@@ -73,9 +73,9 @@ final class LinkWatch implements AutoCloseable {
 
     private void readCarriers() throws HostException {
         if (Exec.find("ip").isEmpty()) {
-            return; // A witness does not need ip, and a member reports it as a missing prerequisite.
+            return; // A witness does not need the ip command, and a member reports its absence elsewhere.
         }
-        // On Linux, this clock starts at boot.
+        // On Linux, System.nanoTime() is the time since boot.
         boolean recent = !connected.isEmpty() || System.nanoTime() < BOOTING.toNanos();
         ip.links(host, Call.within(WAIT)).forEach(link -> onCarrier(link.index(), link.carrier(), recent));
     }

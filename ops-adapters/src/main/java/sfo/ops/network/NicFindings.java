@@ -14,7 +14,10 @@ import sfo.protocol.model.ReasonCode;
 
 /** Finds what would keep an appliance's NICs from carrying a group's macvlans and ipvlans. */
 record NicFindings(Ip ip, Namespace host, SecondMac secondMac, Needs needs, GroupDefinition group, String appliance) {
-    /** Each finding is about its interface. The survey reports NICs that are missing, down or ports. */
+    /**
+     * Returns the findings, each labelled with its interface. NICs that are missing, down, or ports of a bridge or bond
+     * are left to the host's survey.
+     */
     List<Reason> all(Call call) throws HostException {
         List<Reason> found = new ArrayList<>();
         List<Ip.Link> links = ip.links(host, call);

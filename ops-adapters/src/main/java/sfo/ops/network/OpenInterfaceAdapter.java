@@ -149,8 +149,8 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
         announcer.stop(group, slot);
         hostLinkFaults.remove(HostLink.name(resource.group(), slot));
         try {
-            // With the interface down, the link's frames would go to the switch, from a MAC address that it does not
-            // expect.
+            // Remove the host link first. With the interface down, the link's frames would go to the switch, from a MAC
+            // address that it does not expect.
             hostLink.remove(resource.group(), slot, call.atMost(Duration.ofMillis(500)));
         } catch (HostException e) {
             LOG.info("closing {} before its host link is removed: {}", slot, e.getMessage());

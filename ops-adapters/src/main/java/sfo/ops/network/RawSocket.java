@@ -78,7 +78,8 @@ public final class RawSocket implements AutoCloseable {
                     }
                     int index = Libc.if_nametoindex(device);
                     Libc.bind(socket, linkLayer(index, type), 20);
-                    // an answer to a probe from the unspecified address goes to all nodes, which the NIC may filter
+                    // Receive all multicast. The reply to a probe from the unspecified address goes to the all-nodes
+                    // group, which the NIC might otherwise filter.
                     Libc.setsockopt(socket, Libc.SOL_PACKET, Libc.PACKET_ADD_MEMBERSHIP, allMulticast(index), 16);
                 }),
                 call);
@@ -102,7 +103,8 @@ public final class RawSocket implements AutoCloseable {
                 () -> open(Libc.AF_PACKET, 0, name(type) + " of " + sender.getHostAddress(), socket -> {
                     int index = Libc.if_nametoindex(device);
                     int[][] ofSender = {
-                        // Frames from a local group to its host link also pass the NIC. They are not from a peer.
+                        // Accept only frames delivered to the NIC itself. Frames from a local group to its host link
+                        // also pass the NIC, but are not from a peer.
                         {0x20, 0, 0, RECEIVING_DEVICE},
                         {0x15, 0, 3, index},
                         {0x20, 0, 0, Frames.ETHERNET + (type == ETH_P_ARP ? 14 : 12)},

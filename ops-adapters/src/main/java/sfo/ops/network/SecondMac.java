@@ -33,7 +33,10 @@ final class SecondMac {
                     + " VMware distributed switch: enable MAC learning and accept Forged transmits;"
                     + " Hyper-V: enable MAC address spoofing)";
 
-    /** Unlike the NIC option, this can be set before an upgrade and while other voters run an older release. */
+    /**
+     * Turns the test off. Unlike the NIC option no-mac-test, the variable can be set before an upgrade, and while other
+     * voters run an older release.
+     */
     private static final boolean DISABLED = "off".equals(System.getenv("SFO_MAC_TEST"));
 
     enum Result {
@@ -89,11 +92,14 @@ final class SecondMac {
             return Result.UNKNOWN;
         }
         Result result = withSecondMac(nic, targets, call);
-        // The silence counts only if the same hosts still answer the NIC.
+        // A lack of replies proves filtering only if the same hosts still answer the NIC's own MAC address.
         return result == Result.FILTERED && answering(nic, targets, call).isEmpty() ? Result.UNKNOWN : result;
     }
 
-    /** Uses a failover interface that is up on the NIC, if there is one, so that the port sees no further address. */
+    /**
+     * Probes from a second MAC address. If a failover interface is up on the NIC, its MAC is used, so that the switch
+     * port sees no additional address.
+     */
     private Result withSecondMac(Ip.Link nic, Set<InetAddress> targets, Call call) throws HostException {
         Optional<Nics.Carried> serving = new Nics(ip, host)
                 .carried(call).stream()
@@ -111,7 +117,7 @@ final class SecondMac {
             if (!inquiry.run(RHYTHM, a -> !a.isEmpty(), call).isEmpty()) {
                 return Result.PASSES;
             }
-            // An expired lease keeps the probes from being sent.
+            // The result is unknown if a probe could not be sent, for example because the lease has expired.
             return targets.stream().anyMatch(target -> inquiry.failure(target).isPresent())
                     ? Result.UNKNOWN
                     : Result.FILTERED;

@@ -70,7 +70,7 @@ final class SwitchPorts {
     /** The indexes of the NIC and the devices below it that have just come up. */
     private List<Integer> recent(FailoverInterface slot, String device, Call call) throws HostException {
         forgetOld();
-        // Without a gateway, no host is certain to answer, so a wait could not tell when to end.
+        // Do not wait if there is no gateway, because no other host is certain to answer once the port forwards.
         return linkUps.isEmpty() || slot.gateways().isEmpty()
                 ? List.of()
                 : stack(device, ip.links(host, call))
@@ -116,7 +116,7 @@ final class SwitchPorts {
         long began = System.nanoTime();
         try (Inquiry inquiry = new Inquiry()) {
             Map<InetAddress, InetAddress> senders = new LinkedHashMap<>();
-            // A guest on a local bridge answers while the uplink still blocks.
+            // On a bridge, probe only the gateways, because a local guest answers while the uplink still blocks.
             Collection<InetAddress> targets = link.kind().equals("bridge") ? slot.gateways() : neighbours(slot, call);
             targets.forEach(to -> senders.put(to, link.senderFor(to)));
             inquiry.neighbours(where, link, senders, call);
@@ -143,7 +143,7 @@ final class SwitchPorts {
         for (JsonNode neighbour : ip.ask(host, List.of("neigh show"), call).get(0)) {
             InetAddress address =
                     Cidr.literal("neighbour", neighbour.path("dst").asText());
-            // A group that is served here answers without passing the switch.
+            // Skip neighbours on a host link, because a group that is served here answers without passing the switch.
             if (neighbour.hasNonNull("lladdr")
                     && !HostLink.isName(neighbour.path("dev").asText())
                     && found.size() < MOST_NEIGHBOURS

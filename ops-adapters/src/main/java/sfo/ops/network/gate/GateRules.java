@@ -33,7 +33,8 @@ final class GateRules {
             header.append(ADDRESS + text + "\n");
             if (address instanceof Inet6Address) {
                 inet.append("    ip6 saddr " + text + " drop\n");
-                // An advertisement can have another source address. nft 1.0 has no name for its target field.
+                // Also match neighbour advertisements by their target, because their source address can differ. The
+                // match uses a raw offset, because nft 1.0 has no name for that field.
                 inet.append("    icmpv6 type nd-neighbor-advert @th,64,128 0x"
                         + HexFormat.of().formatHex(address.getAddress()) + " drop\n");
             } else {

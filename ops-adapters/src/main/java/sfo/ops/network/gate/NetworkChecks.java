@@ -95,7 +95,8 @@ public final class NetworkChecks {
         List<Reason> found = new ArrayList<>();
         for (LifeProbe.Finding gateway : probe.probe(slot.gateways(), Optional.of(nic.device()), call)) {
             if (gateway.carrier() && !gateway.answered()) {
-                // Some routers ignore a request from a NIC that has no address in their network.
+                // Silence is conclusive only if the NIC has an address in the gateway's network. Otherwise some routers
+                // ignore the request.
                 boolean conclusive = new Ip(exec)
                         .link(Namespace.OWN, nic.device(), call)
                         .filter(link -> !link.senderFor(gateway.address()).isAnyLocalAddress())

@@ -44,7 +44,7 @@ final class RulesetWatch implements AutoCloseable {
     private void run() {
         while (!closed) {
             try (RawSocket events = RawSocket.rulesetEvents(host, Call.within(WAIT))) {
-                listener.run(); // Events may have been missed.
+                listener.run(); // Notify now, because events may have been missed before the socket opened.
                 while (!closed) {
                     RawSocket.await(List.of(events), WAIT.toMillis());
                     if (events.receive().filter(this::namesTable).isPresent()) {

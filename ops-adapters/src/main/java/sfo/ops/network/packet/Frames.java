@@ -51,7 +51,7 @@ public final class Frames {
         }
         ByteBuffer body = ByteBuffer.allocate(32);
         body.put((byte) ADVERTISEMENT).position(4);
-        body.putInt(0x20000000); // override, not solicited
+        body.putInt(0x20000000); // Flags: override set, solicited clear.
         body.put(ip).put((byte) 2).put((byte) 1).put(mac);
         return new byte[][] {icmp6(mac, ip, ALL_NODES, body.array())};
     }
