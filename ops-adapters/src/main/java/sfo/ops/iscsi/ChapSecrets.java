@@ -77,7 +77,7 @@ public final class ChapSecrets {
         for (Path mount : mounts) {
             Path folder = mount.resolve(FOLDER);
             Path file = folder.resolve(user);
-            // No user name begins with a dot.
+            // This temporary name cannot collide with a secret's file, because no user name begins with a dot.
             Path fresh = folder.resolve(".new");
             try {
                 Files.createDirectories(folder);

@@ -133,7 +133,7 @@ final class Iscsi implements AutoCloseable {
             "");
 
     private void logIn(String initiator, String target, Optional<Chap> chap) throws IOException {
-        // Sessions with the same qualifier would replace each other.
+        // Use a random ISID qualifier, because sessions with the same qualifier would replace each other.
         int qualifier = ThreadLocalRandom.current().nextInt();
         String name = "InitiatorName=" + initiator + "\0TargetName=" + target + "\0SessionType=Normal\0";
         if (chap.isPresent()) {

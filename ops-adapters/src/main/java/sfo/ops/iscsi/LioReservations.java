@@ -65,7 +65,8 @@ final class LioReservations {
                 Durable.sync(file.resolveSibling(""));
             }
         } catch (IOException e) {
-            // The LUNs of a full volume are still served. The kernel creates the file when there is room.
+            // Only report the error, so that the LUNs of a full volume are still served. The kernel creates the file
+            // when there is room.
             call.progress().accept("cannot create the files for persistent reservations: " + e);
         }
     }

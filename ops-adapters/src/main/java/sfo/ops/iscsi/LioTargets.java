@@ -250,7 +250,7 @@ final class LioTargets {
             Disk disk = entry.getValue();
             if (!disk.equals(from.disks().get(entry.getKey()))) {
                 Path made = disks.resolve(disk(to.id(), entry.getKey()));
-                delete(made); // Left by an interrupted attempt.
+                delete(made); // An interrupted attempt may have left this backstore.
                 folder(disks);
                 folder(made);
                 write(made.resolve("control"), "fd_dev_name=" + disk.path() + ",fd_dev_size=" + disk.bytes());
@@ -259,7 +259,7 @@ final class LioTargets {
                 write(made.resolve("wwn/product_id"), "MIRRORED");
                 write(made.resolve("enable"), "1");
                 write(made.resolve("attrib/emulate_tpu"), "1");
-                // Otherwise the kernel stores a registration only if the initiator asks for it.
+                // Make the kernel store every registration, even if the initiator does not ask for that.
                 write(made.resolve("attrib/force_pr_aptpl"), "1");
                 reservations.link(disk.serial());
                 for (String registration : reservations.registrations(disk.serial())) {

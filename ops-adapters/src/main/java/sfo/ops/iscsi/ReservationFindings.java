@@ -64,7 +64,7 @@ public final class ReservationFindings {
             }
             return false;
         } catch (IOException notServed) {
-            // The verification of the targets reports this, as NOT-SERVED or RESOURCE-OFFLINE.
+            // Ignore an unreachable target. Its verification reports it as NOT-SERVED or RESOURCE-OFFLINE.
             return false;
         }
     }

@@ -61,7 +61,8 @@ record ServedTarget(
         SortedMap<Integer, Disk> disks = new TreeMap<>();
         for (Lun lun : target.luns()) {
             Path file = file(target, lun, mounts);
-            // The file is larger if the agent stopped while it grew the LUN. Initiators may have written there.
+            // Serve the whole file. It is larger than the LUN if the agent stopped while growing it, and initiators may
+            // have written to the extra space.
             long bytes = Math.max(lun.bytes(), AllocatedFiles.bytes(file));
             disks.put(lun.number(), new Disk(file.toString(), lun.serial(), true, bytes));
         }

@@ -79,8 +79,8 @@ public final class FlushRules {
     }
 
     /**
-     * Before a change of the rules, makes the server flush everything, and stores what it has not flushed so far. No share is
-     * then less durable during the change than before or after it.
+     * Before a change of the rules, makes the server flush every change, and syncs the volumes that may have unflushed
+     * changes. No share is then less durable during the change than before or after it.
      */
     public static void suspend(
             Exec exec, Server server, String loaded, String config, Collection<String> mounts, Call call)
@@ -116,7 +116,8 @@ public final class FlushRules {
         exempt.forEach(directory -> out.append(EXEMPT).append(directory).append("/\n"));
         for (Path directory : directories(config, STRICT)) {
             Path strict = resolved(directory);
-            // The library reads the file for each change, so it lists only the rules that matter.
+            // List a strict directory only if it overlaps an exempt one. This keeps the file short, because the library
+            // reads it for each change.
             if (exempt.stream().anyMatch(other -> other.startsWith(strict) || strict.startsWith(other))) {
                 out.append(STRICT).append(strict).append("/\n");
             }

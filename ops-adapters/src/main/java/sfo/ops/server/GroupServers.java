@@ -181,8 +181,7 @@ public final class GroupServers {
     }
 
     /**
-     * The fstab for the server's mount namespace: a private {@code /run}, with the kept parts of the host's bound into
-     * it.
+     * The server's fstab: a private {@code /run}, with bind mounts for the host's {@code /run} paths in {@code keeps}.
      */
     private static String mounts(Server server, List<Path> keeps) {
         Path run = server.file("run");
@@ -214,7 +213,7 @@ public final class GroupServers {
         // Keep needrestart from restarting the unit. Only the agent can start a server with its targets and its
         // clients' state.
         unit.add("--property=RefuseManualStop=yes");
-        // tgtd ignores SIGTERM. Without an agent, it would delay a shutdown by 90 s.
+        // Kill the server early. tgtd ignores SIGTERM, and would delay a shutdown by 90 s if no agent stops it.
         unit.add("--property=TimeoutStopSec=2s");
         unit.addAll(List.of("--setenv=LC_ALL=C", "--"));
         unit.addAll(argv);
@@ -460,7 +459,8 @@ public final class GroupServers {
         long main = Long.parseLong(pid);
         long before = ProcFs.processorTicks(main);
         RunFiles.pause(Duration.ofSeconds(1));
-        // On an overloaded host, a server that has work to do may get no processor time for a whole second.
+        // Also check the thread states. On an overloaded host, a server that has work to do may get no processor time
+        // for a whole second.
         return ProcFs.processorTicks(main) - before >= 2
                 || ProcFs.hasRunnableThread(main)
                 || ProcFs.hasBlockedThread(main);
@@ -481,7 +481,8 @@ public final class GroupServers {
     public void await(Server server, Supplier<String> goal, Condition condition, Call call) throws HostException {
         long patience = System.nanoTime() + START.toNanos();
         while (!condition.holds()) {
-            // Without a recorded main process, the command has not begun yet or an earlier release started it.
+            // Also look for any process of the server. No main process is recorded if the command has not begun yet, or
+            // if an earlier release started it.
             if (hasExited(server)
                     || (System.nanoTime() > patience && found(server).isEmpty())) {
                 throw new HostException(server.unit() + " exited before it could " + goal.get() + ": "
@@ -536,7 +537,8 @@ public final class GroupServers {
      * @param grace how long they may take to end by themselves before they are killed
      */
     public void stop(Server server, Duration grace, Call call) throws HostException {
-        // A command that ran to completion in the namespace, such as a domain join, has no output log.
+        // Warn only if there is an output log. A one-off command, such as a domain join, has none and is expected to
+        // exit.
         if (hasExited(server) && Files.exists(server.file("output.log"))) {
             LOG.warn("{} had exited: {}", server.unit(), ServerLogs.quote(server.folder()));
         }

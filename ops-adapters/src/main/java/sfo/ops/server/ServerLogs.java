@@ -62,7 +62,7 @@ public final class ServerLogs {
         String text = RunFiles.read(log);
         int at = text.indexOf(mark);
         if (at < 0) {
-            // A read while the log is being shortened can end before the mark.
+            // Try once more, because a read can miss the mark while the log is being shortened.
             RunFiles.pause(Duration.ofMillis(100));
             text = RunFiles.read(log);
             at = text.indexOf(mark);

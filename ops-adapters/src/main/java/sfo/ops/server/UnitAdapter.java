@@ -106,7 +106,7 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
         if (!"loaded".equals(state.get("LoadState"))) {
             return unusable(unit, "is not installed, or is masked", there + "status " + ShellWord.of(unit));
         }
-        // A generator, as that of Debian's PostgreSQL, enables a unit at runtime.
+        // Also match "enabled-runtime", which a generator such as that of Debian's PostgreSQL produces.
         if (state.getOrDefault("UnitFileState", "").startsWith("enabled")) {
             return unusable(unit, "is started at boot", there + "disable " + ShellWord.of(unit));
         }

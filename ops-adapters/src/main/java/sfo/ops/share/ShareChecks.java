@@ -62,7 +62,7 @@ public final class ShareChecks {
             Path real = directory.toRealPath();
             Path root =
                     Path.of(Objects.requireNonNull(mounts.get(share.volume()))).toRealPath();
-            // A group's volumes are mounted side by side.
+            // Allow links to any of the group's volumes, which are all mounted in the same parent directory.
             if (!real.startsWith(root.resolveSibling(""))) {
                 return Optional.of(directory + " is a symbolic link to " + real + ", outside the group's volumes");
             }

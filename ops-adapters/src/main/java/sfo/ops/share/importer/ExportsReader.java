@@ -258,8 +258,9 @@ final class ExportsReader {
     }
 
     /**
-     * The options that apply to clients without Kerberos. A flavor starts with the options before its {@code sec=}.
-     * After that, access options change only the flavors of the latest {@code sec=} in the same list.
+     * The options that apply to clients without Kerberos. A security flavor inherits the options that precede the
+     * {@code sec=} that names it. Later access options apply only to the flavors named by the most recent {@code sec=}
+     * in the same list.
      */
     private static List<String> forAuthSys(String defaults, String own) {
         List<String> options = new ArrayList<>();

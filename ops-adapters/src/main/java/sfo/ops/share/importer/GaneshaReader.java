@@ -207,7 +207,7 @@ final class GaneshaReader {
             return new MountPaths(v4, v4);
         }
         if (!first) {
-            // An NFSv3 mount finds the first export of a path.
+            // This export gets no NFSv3 path, because an NFSv3 mount finds only the first export of a path.
             return new MountPaths("", v4);
         }
         if (NfsExports.ancestors(v4).contains(path)) {
@@ -283,7 +283,7 @@ final class GaneshaReader {
 
     private void checkServer() {
         for (GaneshaSource source : sources) {
-            // Any file may hold EXPORT_DEFAULTS, which apply regardless of their position.
+            // Refuse if an include was not read. It may hold EXPORT_DEFAULTS, which apply regardless of their position.
             if (!source.unread().isEmpty()) {
                 throw SourceFiles.unreadInclude(source.unread().get(0));
             }

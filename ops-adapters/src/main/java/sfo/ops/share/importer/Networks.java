@@ -63,7 +63,7 @@ final class Networks {
             int mask = 0x80 >> (bit % 8);
             bytes[bit / 8] = (byte) (upper && bit == network.prefix() ? bytes[bit / 8] | mask : bytes[bit / 8] & ~mask);
         }
-        // Samba reads a prefix length of three digits as a netmask.
+        // Refuse to produce a prefix length of three digits, which Samba would read as a netmask.
         if (network.prefix() >= 99) {
             throw new Invalid(
                     "hosts deny within",

@@ -105,7 +105,8 @@ record SmbHosts(List<String> allow, List<String> deny) {
             throw new Invalid(
                     DENY, String.join(" ", denied), "no EXCEPT when [global] and the share have different lists");
         }
-        // An allowed client overrides the merged deny list, so it must pass the other pair of lists too.
+        // An allow entry overrides the merged deny list. So keep only the allowed clients of [global] that the share
+        // admits too, and vice versa.
         return new SmbHosts(
                 Stream.concat(admitted(other.allow).stream(), other.admitted(allow).stream())
                         .distinct()

@@ -54,7 +54,8 @@ final class SmbSource {
 
     private void expand(Path from, String content) {
         StringBuilder joined = new StringBuilder();
-        // A non-breaking space, as pasted from a web page, would turn a restriction into an unknown parameter.
+        // Replace non-breaking spaces. One that was pasted from a web page would turn a restriction into an unknown
+        // parameter.
         for (String raw : (content + "\n").replace('\u00a0', ' ').split("\n", -1)) {
             String line = raw.stripTrailing();
             if (joined.isEmpty() && line.matches("(?s)\\s*+[#;].*")) {

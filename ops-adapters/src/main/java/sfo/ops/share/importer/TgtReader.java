@@ -100,7 +100,7 @@ record TgtReader(Path file, TargetImporter importer) {
                     key, value, "it serves only writable disks with blocks of 512 bytes, from plain files");
         }
         if (allowed == null && !HANDLED.contains(key)) {
-            // The value of a key that is unknown here could be a secret.
+            // Report only the key, because the value of an unknown key could be a secret.
             lost.add(key.equals("outgoinguser") ? "outgoinguser (mutual CHAP)" : key);
         }
     }

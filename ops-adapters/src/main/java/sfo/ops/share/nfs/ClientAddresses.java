@@ -77,7 +77,8 @@ final class ClientAddresses {
         }
         Known stored = new Known(read(server), nanos.getAsLong());
         Known latest = byGroup.get(server.group());
-        // A recent refresh may have waited longer for its answers than this lookup can.
+        // Start from the results of a recent background refresh, which may have waited longer for answers than this
+        // lookup can.
         Known known = latest != null && isRecent(latest, REFRESH.multipliedBy(2)) ? stored.plus(latest.hosts) : stored;
         Duration limit = known.hosts.keySet().containsAll(clients) ? WAIT_IF_STORED : WAIT_IF_NEW;
         Map<String, List<Host>> answers = names.lookUp(clients, needsReverse(server), known.hosts, limit);

@@ -50,7 +50,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     /** The fact, and the file, with the NFSv4 lease in seconds. Both are absent for {@link #FORMER_LEASE}. */
     private static final String LEASE = "lease";
 
-    /** The lease of a server that version 0.1.0 planned. */
+    /** The lease, in seconds, for plans made by version 0.1.0, which have no server settings. */
     private static final int FORMER_LEASE = 10;
 
     /** The fact, and the file, that are present if NFSv3 locks are on. */
@@ -300,7 +300,8 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         boolean begun = Files.exists(server.folder()) || serves(resource, call);
         finishRecords(resource, server, call);
         if (Files.exists(server.file("stopping")) && serves(resource, call)) {
-            // The kernel waits uninterruptibly for the answers of nfsdcld and rpcbind, so they must outlive it.
+            // Stop the nfsd threads before nfsdcld and rpcbind, because the kernel waits uninterruptibly for answers
+            // from those daemons.
             StatusMonitor.kill(servers, server);
             stopThreads(server, call);
         }

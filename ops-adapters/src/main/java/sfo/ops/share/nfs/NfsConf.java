@@ -135,8 +135,9 @@ public final class NfsConf {
     }
 
     /**
-     * The first configuration without the exports whose mount paths differ in the second. Loading it in between moves them
-     * without disturbing the other exports. If there are no others, it is returned unchanged.
+     * Returns {@code from} without the exports whose mount paths differ in {@code to}. Loading this intermediate
+     * configuration first moves those exports without disturbing the others. Returns {@code from} unchanged if no
+     * export would remain.
      */
     static String withoutMovedExports(String from, String to) {
         Map<String, String> after = pseudoPaths(to);
@@ -269,7 +270,8 @@ public final class NfsConf {
                     .map(Host::address)
                     .collect(Collectors.joining(", "));
         }
-        // Ganesha reads a leading ? as part of a host name, 0.0.0.0 as everyone, and no prefix length of three digits.
+        // Rewrite the forms that Ganesha misreads. It takes a leading ? as part of a host name and 0.0.0.0 as everyone,
+        // and cannot parse a prefix length of three digits.
         return rule.host()
                 .replaceFirst("^\\?", "[0-9a-zA-Z]")
                 .replaceFirst("^0\\.0\\.0\\.0$", "0.0.0.0/32")

@@ -9,7 +9,7 @@ import sfo.protocol.plan.Resource.NfsServer;
 
 /** The server-wide blocks of a group's ganesha.conf. */
 final class NfsGlobals {
-    /** The lease of a server that version 0.1.0 planned, in seconds. */
+    /** The lease, in seconds, for plans made by version 0.1.0, which have no server settings. */
     private static final int FORMER_LEASE = 8;
 
     private static final int FORMER_GRACE = 10;
@@ -30,7 +30,7 @@ final class NfsGlobals {
 
     private NfsGlobals() {}
 
-    /** The file as it was rendered. Options that depend on the host are no reason to restart a server. */
+    /** Removes the options that the start script added. They depend on the host, and must not cause a restart. */
     static String withoutStartOptions(String file) {
         return file.replace(START_OPTIONS, "").replace(REFUSE_LOCKS, "");
     }

@@ -30,7 +30,7 @@ final class NfsLease {
             try {
                 Durable.write(file, (lease + "\n").getBytes(StandardCharsets.US_ASCII));
             } catch (IOException e) {
-                // A full volume must still be served.
+                // Only log the error, because a full volume must still be served.
                 LOG.warn("cannot record the NFSv4 lease in {}: {}", file, e.toString());
             }
         }

@@ -59,7 +59,8 @@ public final class NfsProbe {
         Map<String, String> errors = new LinkedHashMap<>();
         List<NfsExport> open = new ArrayList<>();
         List<NfsExport> local = new ArrayList<>();
-        // With a wildcard, the kernel server looks up the name of each client. Only loopback needs no name server.
+        // Probe over loopback if a rule has a wildcard. The kernel server then looks up each client's name, and only
+        // loopback resolves without a name server.
         boolean byAddress = !address.contains(":") && !ServerResolver.isNeeded(shares);
         for (NfsExport export : NfsConf.decode(shares)) {
             if (export.share().clients().isEmpty() && byAddress) {
@@ -125,8 +126,8 @@ public final class NfsProbe {
         if (status == OK) {
             status = lookUp(nfs, handle, Rpc.User.ROOT);
         }
-        // With Manage_Gids, the server would look the owner up, perhaps in a directory service that it cannot reach
-        // yet.
+        // Skip the retry as the owner if Manage_Gids is set. The server would look the owner up, perhaps in a directory
+        // service that it cannot reach yet.
         if (status == ACCES && !export.share().options().containsKey("Manage_Gids")) {
             status = lookUpAsOwner(nfs, handle);
         }

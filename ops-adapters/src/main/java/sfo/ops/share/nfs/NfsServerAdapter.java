@@ -122,7 +122,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             while (servers.listens(server, PORT) && !wait.left().isZero()) {
                 RunFiles.pause();
             }
-            // Otherwise the stop would log this exit as a crash.
+            // Delete the log, or GroupServers.stop would report this exit as a crash.
             RunFiles.delete(server.file("output.log"));
         }
     }
@@ -212,8 +212,8 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             ServerResolver.install(exec, servers, server, resource.shares(), rest);
         } else if (!loaded.equals(config) || !there.equals(config)) {
             if (!there.equals(loaded) || !unmoved.equals(loaded)) {
-                // After an interrupted change, the loaded configuration is unknown. A second interruption forces a
-                // restart.
+                // Delete the record, because the loaded configuration is unknown after an interrupted change. If this
+                // reload is interrupted, the missing record forces a restart.
                 RunFiles.delete(server.file(LOADED));
             }
             call.progress().accept("updating the NFS exports of " + server.group() + " without a restart");
@@ -229,8 +229,8 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         AtomicReference<String> served = new AtomicReference<>("");
         AtomicBoolean answered = new AtomicBoolean();
         Supplier<String> goal = () -> "serve '" + exports + "' (currently serving '" + served + "')";
-        // Ganesha answers once it has read all its exports. After that, its activity comes from our queries and does
-        // not indicate progress.
+        // Extend the wait only until Ganesha answers, which it does once it has read all its exports. After that, its
+        // activity comes from our queries and does not indicate progress.
         GroupServers.Wait complete = wait -> servers.await(
                 server,
                 goal,

@@ -57,7 +57,7 @@ final class ServerResolver {
                 text);
     }
 
-    /** The first of the files that has a name server outside the appliance, with short timeouts. */
+    /** Renders a resolv.conf with short timeouts, from the first of these files that has a non-loopback name server. */
     static String render(String... files) {
         for (String file : files) {
             List<String> lines = file.lines()

@@ -46,7 +46,10 @@ final class StatusMonitor {
         return !programs.containsKey(PROGRAM) && !Files.exists(server.file(FAILURE));
     }
 
-    /** Prepares a start of the server, and returns the monitor's directory. Without one, the exports are served without locks. */
+    /**
+     * Prepares a start of the server, and returns the monitor's directory. If the result is empty, the exports are
+     * served without locks.
+     */
     static Optional<Path> prepare(Server server, Path state) throws HostException {
         Path directory = state.resolve(DIRECTORY);
         try {

@@ -110,7 +110,7 @@ public final class SystemNameService implements NameService {
             for (InetAddress found : InetAddress.getAllByName(name)) {
                 // Copy the address to drop its IPv6 scope, which neither server accepts.
                 InetAddress address = InetAddress.getByAddress(found.getAddress());
-                // DNS filters answer with 0.0.0.0, which Ganesha reads as everyone.
+                // Skip 0.0.0.0, which DNS filters return and Ganesha reads as everyone.
                 if (!address.isAnyLocalAddress()) {
                     String literal = address.getHostAddress();
                     hosts.add(new Host(literal, reverse ? address.getCanonicalHostName() : literal));

@@ -63,8 +63,8 @@ final class ConfChange {
     }
 
     /**
-     * Adds the default of each parameter that the previous file had. On a reload, a share that is in use would keep the
-     * old value, and apply it to further users of the same connection.
+     * Explicitly resets each reloadable parameter that was removed since the previous file. Otherwise a share that is
+     * in use would keep the old value after a reload, and apply it to further users of the same connection.
      */
     static String withResets(String config, String previousFile) {
         ConfChange change = new ConfChange(previousFile, config);

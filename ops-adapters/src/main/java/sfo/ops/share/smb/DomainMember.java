@@ -59,7 +59,7 @@ public final class DomainMember {
         all.put("idmap config * : range", "9000000-9999999");
         // Never rotate the password, because an outdated replica would have the previous one.
         all.put("machine password timeout", "0");
-        // winbindd starts before the interface opens, so its first attempt finds no domain controller.
+        // Retry quickly: winbindd starts before the interface opens, so its first attempt finds no domain controller.
         all.put("winbind reconnect delay", "1");
         return all;
     }

@@ -33,7 +33,7 @@ public final class PersistentHandles {
     private static final String TYPE = "sfo";
     private static final String DIRECTORY = "handles";
 
-    /** The lines for [global]. Samba reads the first only when it starts. */
+    /** The lines for [global]. Samba reads "persistent handles" only when it starts. */
     static final String GLOBAL =
             "    persistent handles = yes\n    fileid:algorithm = fsname\n    fileid:fstype allow = " + TYPE + "\n";
 
@@ -79,7 +79,10 @@ public final class PersistentHandles {
                 .toList();
     }
 
-    /** Links the databases into the lock directory of a stopped server. Its other databases are too busy for the volume. */
+    /**
+     * Links the handle databases on the volume into the lock directory of a stopped server. The other databases in that
+     * directory change too often to be kept on the volume.
+     */
     static void linkDatabases(Server server, SmbServer resource) throws HostException {
         RunFiles.folder(Path.of(resource.state(), DIRECTORY), "rwx------");
         for (Path database : databases(resource)) {
@@ -104,7 +107,7 @@ public final class PersistentHandles {
         for (String line : RunFiles.read(Path.of("/proc/self/mounts")).lines().toList()) {
             Path point = Path.of(MountTable.unescape(line.split(" ", -1)[1]));
             if (volumes.stream().anyMatch(point::startsWith)) {
-                // Samba needs the real device to report quotas.
+                // Keep the original line too, because Samba needs the real device to report quotas.
                 mtab.append(line).append('\n');
                 roots.add(point);
             }
@@ -121,7 +124,10 @@ public final class PersistentHandles {
         return List.of("/bin/sh", servers.script("own-mtab.sh", server).toString());
     }
 
-    /** The btrfs subvolume that contains a directory, unless it is known. It has a device number without being mounted. */
+    /**
+     * The btrfs subvolume that contains a directory; empty if it is already in {@code known}. A subvolume has its own
+     * device number even though it is not a mount.
+     */
     private static Optional<Path> subvolume(Path directory, Set<Path> known) throws HostException {
         try {
             for (Path path = directory; path != null && !known.contains(path); path = path.getParent()) {

@@ -27,7 +27,7 @@ final class PreviousVersions {
             SmbConf.line(out, "shadow:snapdir", ".zfs/snapshot");
             SmbConf.line(out, "shadow:snapdirseverywhere", "yes");
         } else {
-            // Samba would take a nested subvolume for the mount point. The default snapdir is .snapshots.
+            // Set the mount point, or Samba would mistake a nested subvolume for it. The default snapdir is .snapshots.
             SmbConf.line(out, "shadow:mountpoint", mount);
         }
         return out.toString();

@@ -65,7 +65,7 @@ record ShareChange(Map<String, String> before, Map<String, String> after) {
     /**
      * Whether a list names a client.
      *
-     * @param undecided if it does not certainly do so, the entries that might
+     * @param undecided the entries that might name the client, if no entry certainly does
      */
     private record Match(boolean certain, Set<String> undecided) {
         static final Match YES = new Match(true, Set.of());
@@ -92,7 +92,8 @@ record ShareChange(Map<String, String> before, Map<String, String> after) {
 
     /** @param account empty if it could not be looked up */
     boolean affects(String address, Optional<SmbAccount> account) {
-        // With "guest only", some lists apply to the guest account and others to the user.
+        // Treat the account as unknown with "guest only", because some lists then apply to the guest account and others
+        // to the user.
         Optional<SmbAccount> known = account.filter(user -> !after.containsKey("guest only"));
         Function<String, Optional<Boolean>> names = entry -> known.flatMap(user -> user.isNamedBy(entry));
         return Stream.concat(before.keySet().stream(), after.keySet().stream())
@@ -133,7 +134,7 @@ record ShareChange(Map<String, String> before, Map<String, String> after) {
         return !after.containsKey(VALID) || is.certain() || (!was.equals(Match.NO) && was.implies(is));
     }
 
-    /** What decides whether the client may write; empty if it certainly may. */
+    /** The client's matches in the read and write lists; empty if the client is certainly allowed to write. */
     private static List<Match> writeRestrictions(Map<String, String> share, Function<String, Optional<Boolean>> names) {
         Match reader = isOn(share, READ_ONLY) ? Match.YES : Match.of(share, READERS, names);
         Match writer = Match.of(share, WRITERS, names);

@@ -68,7 +68,7 @@ final class Smb2 implements AutoCloseable {
         this(server, port, millis, true);
     }
 
-    /** Without a session, it only negotiates the protocol. */
+    /** Connects and negotiates the protocol. Opens a session only if {@code withSession} is true. */
     Smb2(InetAddress server, int port, int millis, boolean withSession) throws IOException {
         try {
             socket.setSoTimeout(millis);
@@ -148,7 +148,7 @@ final class Smb2 implements AutoCloseable {
         int fixed = 56;
         ByteBuffer body = body(fixed + path.length);
         body.putShort((short) 57);
-        // impersonation; read attributes; share all; open what exists
+        // Level: impersonation. Access: read attributes. Sharing: all. Disposition: open an existing file.
         body.putInt(4, 2).putInt(24, 0x80).putInt(32, 7).putInt(36, 1);
         body.putShort(44, (short) (HEADER + fixed)).putShort(46, (short) path.length);
         return ask(CREATE, body.put(fixed, path));

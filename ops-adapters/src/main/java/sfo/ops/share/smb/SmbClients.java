@@ -166,7 +166,10 @@ public final class SmbClients {
         }
     }
 
-    /** The accounts that can be looked up, by user ID. Only the server's own view knows those of its domain. */
+    /**
+     * The accounts that can be looked up, by user ID. Domain accounts can be resolved only in the server's mount
+     * namespace.
+     */
     Map<Long, SmbAccount> accounts(Server server, List<Session> sessions, Call call) throws HostException {
         if (sessions.isEmpty()) {
             return Map.of();

@@ -122,7 +122,7 @@ public final class SmbOptions {
         add(all, Type.oneOf("netatalk|stream"), "fruit:metadata");
         add(all, Type.oneOf("file|xattr|stream"), "fruit:resource");
         add(all, Type.oneOf("no|btrfs|zfs"), SmbModules.PREVIOUS_VERSIONS);
-        // Another namespace would let clients write security attributes as streams.
+        // Allow only the user xattr namespace, or clients could write security attributes as streams.
         add(all, Type.of("(?-i)user\\.[\\w.]*", "a prefix that begins with user."), "streams_xattr:prefix");
         add(all, Type.of("[0-9a-fx:, ]+", "pairs such as 0x22:0xa8,0x2a:0xa4"), "catia:mappings");
         String module = "(?:" + String.join("|", MODULES) + ")";

@@ -51,7 +51,8 @@ public final class SmbProbe {
     private static Map<String, String> ask(String group, String address, List<Share> shares, boolean lookUp, Call call)
             throws HostException {
         Map<String, String> errors = new LinkedHashMap<>();
-        // Loopback is always allowed, and an IPv6 address is unreachable while its interface is down.
+        // Probe restricted shares over loopback, which is always allowed. Also use loopback instead of an IPv6 address,
+        // which is unreachable while its interface is down.
         boolean reachable = !address.contains(":");
         List<Share> open =
                 shares.stream().filter(s -> reachable && s.clients().isEmpty()).toList();

@@ -192,7 +192,8 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         }
         call.progress().accept("updating the SMB shares of " + server.group() + " without a restart");
         if (!there.equals(loaded)) {
-            // After an interrupted change, the loaded configuration is unknown. A second interruption forces a restart.
+            // Delete the record, because the loaded configuration is unknown after an interrupted change. If this
+            // reload is interrupted too, the missing record forces a restart.
             RunFiles.delete(server.file(LOADED));
         }
         if (config.contains(PersistentHandles.GLOBAL)) {
@@ -225,7 +226,8 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
                 .map(SmbClients.Session::pid)
                 .toList();
         for (String share : change.noLongerContinuous()) {
-            // Handles that cannot be reclaimed would block their files until they expire.
+            // Close the share, because handles that can no longer be reclaimed would block their files until they
+            // expire.
             if (sessions.stream().anyMatch(session -> session.shares().contains(share))) {
                 exec.tell(call, "smbcontrol", "-s", server.file(CONF).toString(), "--", "all", "close-share", share);
             }
