@@ -45,7 +45,8 @@ final class Archive {
     Set<String> store(Path from, List<Seen> files, Call call) throws HostException {
         Set<String> stored = new HashSet<>();
         List<Seen> conflicts = storeIn("", from, files, stored, call);
-        // The name depends only on the files, so a repeated run finds the copies of an interrupted one.
+        // The conflict directory's name depends only on the files, so a repeated run finds the copies that an
+        // interrupted run made.
         Instant newest = conflicts.stream()
                 .map(Seen::modified)
                 .max(Comparator.naturalOrder())

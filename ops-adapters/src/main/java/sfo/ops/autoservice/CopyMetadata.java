@@ -70,7 +70,7 @@ final class CopyMetadata {
 
     /** Uploads the prepared files, and removes secrets that are no longer among them. */
     void publish(Call call) throws HostException {
-        // A destination may refuse --delete, so it is used only when something must go.
+        // A destination may refuse --delete, so it is used only when there is a stale secret to remove.
         boolean stale =
                 marks.list(RsyncCopy.only(List.of(RsyncCopy.META + "/" + RsyncCopy.SECRETS + "/***")), call).stream()
                         .anyMatch(path -> Files.notExists(tree.resolve(path)));
@@ -130,7 +130,7 @@ final class CopyMetadata {
             options.add("--delete");
             marks.upload(List.of(DELETED), options, call);
         }
-        // rrsync resolves a relative path against its own root.
+        // Use an absolute path over SSH, because rrsync resolves a relative path against its own root.
         String base = to.kind() == Destination.Kind.SSH
                 ? to.text().substring(to.text().indexOf('/')) + "/"
                 : "";

@@ -135,7 +135,7 @@ final class Copying {
             return reader.read(Optional.empty());
         }
         if (Files.exists(folder)) {
-            volume.remove(moment, call); // Left by an interrupted run.
+            volume.remove(moment, call); // An interrupted run left this snapshot.
         }
         volume.take(moment, call);
         try {
@@ -317,7 +317,7 @@ final class Copying {
                 String gone = absolute(side.resolve(service.path()), same);
                 run(List.of("xargs", "--null", "rm", "--force", "--"), gone, call);
             }
-            // Otherwise a failover can bring back files that the history reports as moved.
+            // Flush the deletions, or a failover could bring back files that the history reports as moved.
             flush(parents(from, same), call);
         }
         long bytes = same.stream().mapToLong(Seen::bytes).sum();

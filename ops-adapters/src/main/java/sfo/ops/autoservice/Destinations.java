@@ -86,7 +86,7 @@ final class Destinations {
 
     /**
      * The snapshots at the destination that conflict with this service's stream. Empty if the volume and the
-     * destination have one of its snapshots in common.
+     * destination have one of the service's snapshots in common.
      */
     static List<String> foreignSnapshots(SnapshotVolume volume, AutoService service, Call call) throws HostException {
         Destination to = Destination.parse(service.destination());
@@ -96,7 +96,8 @@ final class Destinations {
         if (!Collections.disjoint(own, volume.names(call))) {
             return List.of();
         }
-        // A btrfs directory can hold the snapshots of several services. A dataset has one source.
+        // A ZFS dataset has only one source, so all its snapshots conflict. A btrfs directory can also hold the
+        // snapshots of other services, which do not conflict.
         return to.kind() == Destination.Kind.ZFS ? there : own;
     }
 }

@@ -125,8 +125,8 @@ final class Gate {
     }
 
     /**
-     * Ends the service's commands, including an earlier agent's. A running action may start further commands until it
-     * is refused.
+     * Ends the service's commands, including an earlier agent's. Repeats this while an action is still running, because
+     * the action may start further commands.
      */
     void end(String group, AutoService service, Call call) throws HostException {
         String tag = tag(group, service);

@@ -25,7 +25,10 @@ import sfo.protocol.model.Volume;
 record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
     private static final Duration CLEAN_UP = Duration.ofSeconds(30);
 
-    /** @param unlock run once there is a snapshot. A copy of the live files must keep restores out until it ends */
+    /**
+     * @param unlock releases the volume's lock as soon as a snapshot exists. A sync of the live files keeps the lock
+     *     until it ends, so that no restore can start
+     */
     String sync(GroupDefinition group, AutoService service, Runnable unlock, Call call) throws HostException {
         return new Copying(exec, place).withSnapshot(group.name(), service, call, snapshot -> {
             if (snapshot.isEmpty()) {
@@ -141,7 +144,10 @@ record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
         }
     }
 
-    /** Without a snapshot, only the destination knows what was copied. Returns a remark if it cannot be listed. */
+    /**
+     * Lists the files at the destination, which is the only record of what a sync without a snapshot copied. Returns a
+     * remark if the listing fails.
+     */
     private Optional<String> listDestination(Destination to, Path list, Call call) throws HostException {
         try {
             new RsyncCopy(exec, to).list(list, call);

@@ -14,7 +14,8 @@ import sfo.protocol.json.Json;
  * Records on a volume that a restore filled it, so that any member can continue an interrupted one.
  *
  * @param origin identifies the volume that was copied
- * @param copies the digests of the manifests. When the restore has finished, those of the copies that may be taken over
+ * @param copies the digests of the manifests. After the restore, this lists only the copies that the volume's sync
+ *     services may update
  */
 public record RestoreMark(String origin, List<String> copies, SiteCopies.Content content) {
     public static final String FILE = ".sfo/restored-from";

@@ -91,7 +91,7 @@ final class Rsync {
     void checksums(List<String> arguments, Path into, Call call) throws HostException {
         List<String> argv = new ArrayList<>(List.of("env", "TZ=UTC", "RSYNC_CHECKSUM_LIST=md5"));
         argv.addAll(command);
-        // rsync is silent while it reads a large file.
+        // Disable the timeout, because rsync sends nothing while it reads a large file.
         argv.addAll(List.of(
                 "--dry-run",
                 "--checksum",
@@ -110,7 +110,10 @@ final class Rsync {
         checked(transfer(List.of("--ignore-existing"), from, to, files, call));
     }
 
-    /** The files that do not exist at the destination, and their parents (with a trailing slash) that are absent or directories. */
+    /**
+     * The files that do not exist at the destination yet. Also includes their parents, with a trailing slash, if each
+     * parent is missing there or is a directory.
+     */
     Set<String> unobstructed(Path from, String to, List<String> files, Call call) throws HostException {
         return items(checked(dryRun("--ignore-existing", from, to, files, call)))
                 .keySet();
@@ -122,7 +125,8 @@ final class Rsync {
             return List.of();
         }
         Exec.Output output = dryRun("--checksum", from, to, files, call);
-        // A directory in the place of a file fails even a dry run. That file is then not confirmed.
+        // Even a dry run fails if the destination has a directory at a file's path. Tolerate that error: the file is
+        // simply left out of the result.
         boolean obstructed = output.exit() == PARTIAL && (output.err() + output.out()).contains("could not make way");
         Map<String, String> items = items(obstructed ? output.out() : checked(output));
         return files.stream().filter(file -> ".f".equals(items.get(file))).toList();

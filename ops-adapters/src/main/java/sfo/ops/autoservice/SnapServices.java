@@ -46,7 +46,7 @@ public final class SnapServices {
         if (!name.matches()) {
             return false;
         }
-        // See AutoService.snapshotAt for the dot.
+        // Recover the service's name: AutoService.snapshotAt writes "-20" in it as ".20".
         Path file = root.resolve(kindFile(name.group(1).replace('.', '-')));
         try {
             return Files.readString(file).equals(AutoService.Kind.SNAP.name());

@@ -16,7 +16,7 @@ public interface SyncViews {
         return Optional.empty();
     }
 
-    /** Throws if the view was given up while it was open. */
+    /** Throws if the view became invalid while it was open. */
     default void requireIntact(String group, AutoService service) throws HostException {}
 
     /** Removes the view, or what a killed agent left of it. */

@@ -113,7 +113,10 @@ final class DrillSite {
         return (Adapter<Resource>) Objects.requireNonNull(adapters.get(resource.getClass()), resource.title());
     }
 
-    /** The namespace has only its loopback interface, which gets the address at which the plan verifies the servers. */
+    /**
+     * Applies a step. The drill's namespace has only a loopback interface, so the IPv4 address at which the plan
+     * verifies the servers is added to loopback.
+     */
     void apply(Step step, Cidr address, Call call) throws HostException {
         adapter(step.resource()).apply(step.resource(), call);
         if (step.resource() instanceof Resource.GroupHost && !address.isV6()) {

@@ -190,7 +190,7 @@ public final class ReplicaDrills implements Drills, AutoCloseable {
             run.interrupt();
             RunFiles.pause(Duration.ofMillis(20));
         }
-        synchronized (parts) { // Volumes are promoted in parallel.
+        synchronized (parts) { // Needed because volumes are promoted in parallel.
             removeLeftovers(group);
         }
     }

@@ -21,7 +21,10 @@ record BlockStore(Exec exec, Path stores, String name, Path point) {
     private static final long SMALLEST = 16L << 20;
     private static final long OVERHEAD = 64L << 20;
     private static final long NEARLY_FULL = 2L << 20;
-    /** Saved blocks are kept in a sparse file of the volume's size, and files on ext4 end at 16 TiB. */
+    /**
+     * The largest volume whose store can use ext4. Saved blocks are kept in a sparse file of the volume's size, and
+     * ext4 limits a file to 16 TiB.
+     */
     private static final long LARGEST_ON_EXT4 = 15L << 40;
 
     private static final Object SIZING = new Object();
@@ -29,7 +32,7 @@ record BlockStore(Exec exec, Path stores, String name, Path point) {
     void create(long volumeBytes, Call call) throws HostException {
         Path image = stores.resolve(name).resolve(IMAGE);
         synchronized (SIZING) {
-            // Half is left for other syncs, and for whatever else grows on the disk.
+            // Take at most half of the available space, to leave room for other syncs and other users of the disk.
             long bytes = Math.min(volumeBytes + volumeBytes / 16 + OVERHEAD, unpromised() / 2);
             if (bytes < SMALLEST) {
                 throw new HostException("other syncs may need the free space of " + stores);

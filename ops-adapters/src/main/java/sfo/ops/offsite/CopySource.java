@@ -21,7 +21,10 @@ interface CopySource {
 
     Check check(Copy copy, Call call) throws HostException;
 
-    /** Throws if a restore would replace something that the empty volume's directory does not show. */
+    /**
+     * Throws if a restore would replace data that is not visible in the volume's directory, such as an unmounted child
+     * dataset.
+     */
     default void requireVacant(Copy copy, String group, Volume volume, Call call) throws HostException {}
 
     /** Where a copy is restored to, and the rsync options for that. */

@@ -13,7 +13,7 @@ import sfo.ops.volume.fs.Zfs;
 /** A temporary snapshot of a ZFS volume, mounted with its child datasets. */
 record DatasetView(Exec exec, Zfs zfs, Path root, String snapshot) {
     Path open(Call call) throws HostException {
-        close(call); // Another appliance may have left the snapshot.
+        close(call); // Remove any snapshot that another appliance has left behind.
         String dataset = Mounts.at(root)
                 .orElseThrow(() -> new HostException(root + " is not mounted"))
                 .source();

@@ -9,7 +9,10 @@ import sfo.ops.exec.Exec;
 record LargeFiles(Exec exec, Path from, Path to) {
     private static final long MEBIBYTE = 1 << 20;
 
-    /** Leaves each source as a hole of the same size and time, so that rsync then copies only its attributes. */
+    /**
+     * Moves the data of the large files. Each source remains as a sparse file with the same size and modification time,
+     * so that rsync then copies only its attributes.
+     */
     void moveContents(Call call) throws HostException {
         long piece = Math.max(1, to.toFile().getUsableSpace() / 4 / MEBIBYTE);
         String found = exec.need(
@@ -26,7 +29,7 @@ record LargeFiles(Exec exec, Path from, Path to) {
                 "%s %T@ %P\\0");
         for (String entry : found.split("\0", -1)) {
             String[] fields = entry.split(" ", 3);
-            // A name that is not UTF-8 cannot be passed to a tool.
+            // Skip a name that is not UTF-8, because it cannot be passed to a tool.
             if (fields.length == 3 && entry.indexOf('\uFFFD') < 0) {
                 move(fields[2], Long.parseLong(fields[0]), fields[1], piece, call);
             }

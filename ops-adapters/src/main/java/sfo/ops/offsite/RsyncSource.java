@@ -110,7 +110,7 @@ record RsyncSource(Exec exec, Place place, String location) implements CopySourc
         return damaged;
     }
 
-    /** Names the first entries of a list that the other lacks, and counts them all. */
+    /** Describes the entries of {@code list} that {@code other} lacks: the first five names, and the total. */
     private Optional<String> onlyIn(Path list, Path other, Call call) throws HostException {
         Exec.Output output = exec.pipe(
                 call,

@@ -151,7 +151,7 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
         }
         String origin = origin(volume.name(), copies);
         mark(group.name(), volume.name(), new RestoreMark(origin, digests, SiteCopies.Content.COPYING));
-        // --delete removes the temporary files of an interrupted attempt, and what it took from an older copy.
+        // --delete removes what an interrupted attempt left: temporary files, and files from an older copy.
         List<String> options = List.of("--delete-before", "--filter=P /lost+found", "--filter=P /data");
         for (SiteCopies.Copy copy : copies) {
             source(copy.location()).restore(copy, new CopySource.Target(group, volume, root, options), call);

@@ -26,8 +26,8 @@ import sfo.protocol.model.Names;
 import sfo.protocol.model.Volume;
 
 /**
- * Received ZFS datasets. A stream cannot replace the mounted root of a volume, so that one is received beside it, and its
- * files are moved over.
+ * Received ZFS datasets. A stream cannot replace the mounted root of a volume, so the root dataset is received under a
+ * temporary name, and its files are moved into the volume.
  */
 record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
     private String dataset() {
@@ -128,9 +128,9 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
                 .toList();
         destroy(staging, call);
         for (String child : children) {
-            destroy(root + "/" + child, call); // Left by an interrupted restore.
+            destroy(root + "/" + child, call); // An interrupted restore may have left this dataset.
         }
-        // The files of an interrupted attempt would leave no room for the stream.
+        // Delete the files of an interrupted attempt, to make room for the stream.
         exec.need(
                 call,
                 "find",
@@ -174,13 +174,14 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
 
     private void receive(String source, Copy copy, String into, Call call) throws HostException {
         there().send(source + "@" + copy.snapshot(), Optional.empty(), local, into, call);
-        // Without the snapshot, each moved file frees its space.
+        // Destroy the received snapshot, so that moving a file out of the dataset frees its space.
         local.needFree(call, "zfs", "destroy", into + "@" + copy.snapshot());
     }
 
     private void moveFiles(String received, String path, CopySource.Target target, Call call) throws HostException {
         Volume volume = target.volume();
-        // Only the datasets of a volume's own pool may be mounted in it. Others would block a move.
+        // Mount the dataset inside the volume only if the volume has its own pool. Any other mount there would block a
+        // move.
         Path from = volume.hasPool()
                 ? target.root().resolve(".sfo/received")
                 : Path.of("/run/sfo-restore", target.group().name(), volume.name());

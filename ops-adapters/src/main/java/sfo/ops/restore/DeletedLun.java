@@ -60,7 +60,7 @@ record DeletedLun(Exec exec, LunFile file) {
         }
     }
 
-    /** Writes only what differs, so that the copy keeps its holes and the space that it has. */
+    /** Writes only what differs, so that the copy keeps its holes and its allocated blocks. */
     private static void update(Path from, Path to) throws IOException {
         try (InputStream source = Files.newInputStream(from);
                 RandomAccessFile copy = new RandomAccessFile(to.toFile(), "rw")) {

@@ -93,8 +93,8 @@ final class LunLinks {
     }
 
     /**
-     * Whether rsync has begun a new hidden file here. It later renames that file over the link, unless the link has
-     * been renamed by then.
+     * Whether rsync has created a new hidden temporary file among the links. rsync later renames that file over the
+     * link, unless the link has been renamed by then.
      */
     private boolean hasNewTransfer(Collection<LunFile> files) throws HostException {
         Set<Path> earlier = transfers;

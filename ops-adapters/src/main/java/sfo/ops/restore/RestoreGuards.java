@@ -115,7 +115,10 @@ public final class RestoreGuards implements Restores, AutoCloseable {
         Optional.ofNullable(directories.get(state.getParent())).ifPresent(StateDirectory::awaitSaved);
     }
 
-    /** Adds what was replaced to the findings about offline resources. A LUN whose original is kept is not offline. */
+    /**
+     * Adds findings about replaced LUN files and share directories to those about offline resources. A LUN whose
+     * original file is kept is reported as replaced instead of offline.
+     */
     public List<Reason> report(GroupDefinition group, List<Reason> offline) throws HostException {
         try {
             restartIfDue(group.name());
@@ -140,13 +143,16 @@ public final class RestoreGuards implements Restores, AutoCloseable {
             }
             return found;
         } catch (IOException e) {
-            // The health probes report a volume that cannot be read.
+            // Only log the error, because the health probes report a volume that cannot be read.
             LOG.debug("Cannot look for replaced files in group {}", group.name(), e);
             return offline;
         }
     }
 
-    /** The LUNs whose data a planned move would lose. A volume that cannot be read must not prevent the move off it. */
+    /**
+     * The LUNs whose data a planned move would lose. Read errors are only logged, so that a group can be moved away
+     * from failed storage.
+     */
     public List<Reason> obstacles(String group, List<IscsiTarget> targets) {
         try {
             return replacedLuns(group, targets, LunLinks.State.UNSAVED::equals);

@@ -89,7 +89,7 @@ final class ShareGuard<R extends Resource> extends Guard<R> {
                             "state/winbindd_idmap")
                     .forEach(database -> paths.add(Path.of(smb.state(), database + ".tdb")));
             paths.addAll(PersistentHandles.databases(smb));
-            // Without its socket, smbd misses the message that makes it reload its shares.
+            // Also track smbd's message socket. Without it, smbd misses the request to reload its shares.
             String pid = RunFiles.read(opened.server().file("pid/smbd.pid")).strip();
             paths.add(Path.of(smb.state(), "private/msg.sock", pid));
         } else if (resource instanceof NfsServer nfs) {

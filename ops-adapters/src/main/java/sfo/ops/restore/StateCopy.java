@@ -28,8 +28,9 @@ import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.FileId;
 
 /**
- * A copy of a volume's {@link StateFile}s in the run directory. It follows the changes that their owners make, and undoes
- * those of a restore: a file is deleted, a database becomes another file, or a modification time goes back. Not thread-safe.
+ * A copy of a volume's {@link StateFile}s in the run directory. Changes by the files' owners are copied, and changes by
+ * a restore are undone. A restore is recognised by a deleted file, a database with a new inode, or a modification time
+ * that has gone back. Not thread-safe.
  */
 final class StateCopy {
     private static final Logger LOG = LoggerFactory.getLogger(StateCopy.class);
@@ -133,7 +134,8 @@ final class StateCopy {
         } else if (Files.exists(copy) && isRestored(path, kind)) {
             putBack(path);
         } else if (!Files.exists(copy) || micros(file) != micros(copy)) {
-            // A new database is incomplete at first. Other new files appear whole.
+            // Let a recent change settle before saving it. A new file is saved at once, unless it is a database, which
+            // is incomplete at first.
             if (isRecent(file) && (Files.exists(copy) || kind == StateFile.DATABASE)) {
                 unsettled = true;
             } else {
@@ -147,7 +149,8 @@ final class StateCopy {
         FileId id = ids.get(path.toString());
         return switch (kind) {
             case CONSTANT -> Files.mismatch(file, saved.resolve(path)) >= 0;
-            // Samba replaces a database when it converts its format, and then writes to it.
+            // A replaced database that was written to afterwards does not count as restored, because Samba does the
+            // same when it converts the format.
             case DATABASE ->
                 wentBack(path) || (id != null && !id.isAt(file) && !isRecent(file) && !wasLastWritten(file));
             default -> wentBack(path);
@@ -215,7 +218,8 @@ final class StateCopy {
             }
             Durable.sync(draft);
             Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
-            // The volume may store times less precisely, which would look like another restore.
+            // Give the copy the time that the volume stored. The volume may round it, and the difference would look
+            // like another restore.
             Files.setLastModifiedTime(copy, Files.getLastModifiedTime(file));
             identify(path);
         }

@@ -159,7 +159,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
                     access.evict(catalog.root(), call);
                 }
             } catch (IOException | HostException e) {
-                // The unmount decides whether the volume can be released.
+                // Only log the error. The unmount below fails if the volume cannot be released.
                 LOG.warn("Cannot release the snapshots of volume {}/{}: {}", group, volume, e.toString());
             }
             unmount.run();

@@ -118,7 +118,7 @@ record RestoreSteps(
 
     private List<String> stops(Tree live) throws IOException, HostException {
         List<String> concerned = catalog.log().concerned(request.resources(), request.to());
-        // A file with hard links stops all shares, because its other links can be in any of them.
+        // Restoring a file with hard links stops all shares, because its other links can be in any of them.
         boolean linked = live.find(to()).isLinked() && !resources("lun:").contains(to());
         return request.resources().keySet().stream()
                 .filter(name -> concerned.contains(name) || (linked && !name.startsWith("lun:")))
@@ -269,7 +269,7 @@ record RestoreSteps(
             copier().apply(inPlace(snapshot, source, live));
             for (Map.Entry<String, Long> lun : request.lunBytes().entrySet()) {
                 Path file = Path.of(lun.getKey());
-                // The LUN has grown since the snapshot.
+                // If the LUN has grown since the snapshot, extend the restored file to the LUN's current size.
                 if (file.startsWith(path())
                         && live.find(file).isFile()
                         && live.find(file).size() < lun.getValue()) {

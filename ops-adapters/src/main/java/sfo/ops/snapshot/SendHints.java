@@ -53,7 +53,7 @@ final class SendHints implements Hints {
 
     @Override
     public Optional<Set<Path>> paths() throws HostException {
-        // A stream leaves out nested subvolumes.
+        // Give no hints if there are nested subvolumes, because a send stream leaves them out.
         if (!(store instanceof BtrfsVolume btrfs) || !btrfs.children(call).isEmpty()) {
             return Optional.empty();
         }
@@ -110,7 +110,7 @@ final class SendHints implements Hints {
             try (Streaming stream = exec.stream(List.of(command))) {
                 Optional<T> changes = parser.parse(stream.output(), cancellation);
                 if (changes.isEmpty()) {
-                    // The snapshot is busy until the command has ended.
+                    // Close the pipe to end the command, which keeps the snapshot busy while it runs.
                     stream.output().close();
                 }
                 stream.end(call);

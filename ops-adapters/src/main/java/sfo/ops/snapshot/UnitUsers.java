@@ -16,7 +16,7 @@ final class UnitUsers {
     private UnitUsers() {}
 
     static void requireNone(SnapshotRestore request, Path destination) throws HostException {
-        // Data outside the shares and LUNs may be a unit's, even if it has no file open now.
+        // Assume that data outside the shares and LUNs belongs to a unit, even if the unit has no file open now.
         boolean shared = request.resources().values().stream().anyMatch(Path.of(request.to())::startsWith);
         for (String unit : request.units()) {
             if (!shared

@@ -50,9 +50,9 @@ public final class Changes {
 
     private final DataOutputStream out;
     private Optional<Map<Path, Set<Path>>> hinted = Optional.empty();
-    /** The hinted paths whose other names are hinted too. */
+    /** The hinted paths for which all other hard links are known and hinted too. */
     private Set<Path> resolved = Set.of();
-    /** Whether a changed file may have names that the hints omit, as one in a renamed directory may. */
+    /** Whether a changed file may have hard links that the hints omit, as for a file in a renamed directory. */
     private boolean unresolvedLinks;
 
     private long entries;

@@ -84,7 +84,7 @@ public final class SparseFile implements AutoCloseable {
         return channel.size();
     }
 
-    /** The first offset from this one that may have data; {@link Long#MAX_VALUE} if there is none. */
+    /** The first position at or after {@code offset} that may have data; {@link Long#MAX_VALUE} if there is none. */
     public long nextData(long offset) {
         if (descriptor < 0) {
             return offset;
@@ -129,7 +129,7 @@ public final class SparseFile implements AutoCloseable {
 
     public void resize(long size) throws IOException {
         if (size > size()) {
-            // A channel cannot extend a file without writing.
+            // A channel can extend a file only by writing, so write one extra byte and truncate it below.
             write(size, ByteBuffer.allocate(1));
         }
         channel.truncate(size);
