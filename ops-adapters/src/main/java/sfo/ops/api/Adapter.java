@@ -24,8 +24,8 @@ public interface Adapter<R extends Resource> {
     boolean holds(R resource, Facts facts);
 
     /**
-     * Runs the calculations of {@link #apply} without touching the host, so that their code is loaded and compiled before
-     * clients wait for it. Called while a failover waits for its proof. By default nothing.
+     * Runs the calculations of {@link #apply} without touching the host, so that their code is loaded and compiled
+     * before clients wait for it. Called while a failover is waiting to start. Does nothing by default.
      */
     default void warmUp(R resource) throws HostException {}
 

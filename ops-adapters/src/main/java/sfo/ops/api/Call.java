@@ -94,8 +94,8 @@ public record Call(String tag, long deadlineNanos, Consumer<String> progress, Ex
     }
 
     /**
-     * Extends the deadline by one second per request, so that a slow server has time as long as it answers. The series
-     * must end at the first request that times out.
+     * Extends the deadline by one second per request, so that a slow server has time as long as it answers. The caller
+     * must stop at the first request that times out.
      */
     public Call forSeriesOf(int requests) {
         return new Call(tag, deadlineNanos + Duration.ofSeconds(requests).toNanos(), progress, extension);

@@ -76,7 +76,10 @@ public interface Host {
     /** The plugins, without their versions. */
     List<Views.PluginView> plugins();
 
-    /** The missing prerequisites of the selected {@link #plugins}. A volume's state reports those of its kind. */
+    /**
+     * The missing prerequisites of the selected {@link #plugins}. The prerequisites of a volume's back end are reported
+     * in the volume's state.
+     */
     default List<Lack> lacks(Predicate<String> plugins) {
         return adapters().stream()
                 .filter(adapter -> plugins.test(adapter.kind().getSimpleName()))
@@ -84,7 +87,10 @@ public interface Host {
                 .toList();
     }
 
-    /** The kernel resources that the group needs, that all network namespaces share, and that are already in use. */
+    /**
+     * Finds conflicts over host-wide kernel resources, such as iSCSI target names: the group needs them, but they are
+     * already in use.
+     */
     default List<Lack> taken(GroupDefinition group, Call call) throws HostException {
         return List.of();
     }
@@ -171,7 +177,10 @@ public interface Host {
         MissingDirectories.create(shares, volume -> mountPoint(group.name(), volume));
     }
 
-    /** The Unix accounts and SMB passwords of groups' users. Empty if this host has none, as an embedded host. */
+    /**
+     * The Unix accounts and SMB passwords of groups' users. Empty if this host manages no accounts, as is the case for
+     * an embedded host.
+     */
     default Optional<UserAccounts> userAccounts() {
         return Optional.empty();
     }

@@ -11,17 +11,20 @@ public interface Restores {
     enum LunVersion {
         ORIGINAL,
         RESTORED,
-        /** The restored file, even if the original cannot be kept. */
+        /** Serve the restored file, even if the original cannot be kept. */
         RESTORED_WITH_LOSS
     }
 
-    /** Distinguishes a new, mounted volume from any earlier one, even if it has that volume's files. */
+    /** Gives a new, mounted volume its own identity, even if it contains files copied from an earlier volume. */
     default void identifyNewVolume(String group, String volume, Call call) throws HostException {}
 
     /** Throws if the operator has yet to choose a version of one of the target's LUNs. */
     default void requireResolved(String group, IscsiTarget target) throws HostException {}
 
-    /** Serves the file that replaced the LUN's, or else the original. The other version is kept. */
+    /**
+     * Serves the chosen version of a LUN whose file was replaced: the replacement or the original. The other version is
+     * kept.
+     */
     default String resolveLun(String group, Lun lun, LunVersion version, Call call) throws HostException {
         throw new HostException("the file of LUN " + lun.number() + " has not been replaced");
     }

@@ -45,7 +45,10 @@ public interface ServiceRuns {
     /** Throws if the service cannot run on this host, for example because its destination is missing. */
     void check(String group, AutoService service, Call call) throws HostException;
 
-    /** Throws if the destination of a sync or a tier holds another volume's data. Marks an unused one as this volume's. */
+    /**
+     * Throws if the destination of a sync or a tier holds another volume's data. Marks an unused destination as
+     * belonging to this volume.
+     */
     default void requireDestination(String group, AutoService service, Call call) throws HostException {}
 
     /**
@@ -70,7 +73,7 @@ public interface ServiceRuns {
     /** Ends the service's processes that a previous agent left running. */
     void endLeft(String group, AutoService service, Call call) throws HostException;
 
-    /** The names of all snapshots of its volume. */
+    /** The names of all snapshots of the service's volume. */
     List<String> snapshots(String group, AutoService service, Call call) throws HostException;
 
     /** Takes a read-only snapshot of the whole volume. */
@@ -86,7 +89,7 @@ public interface ServiceRuns {
      */
     String scrub(String group, AutoService service, Call call) throws HostException;
 
-    /** The names of the complete snapshots at the destination of a sync by streams. */
+    /** The names of the complete snapshots at the destination of a sync that sends btrfs or ZFS streams. */
     List<String> sent(String group, AutoService service, Call call) throws HostException;
 
     /** Sends a snapshot to the destination: incrementally from the common snapshot {@code since}, or else in full. */

@@ -12,7 +12,7 @@ public interface UserAccounts {
     /** All local accounts, and those of a directory service that have one of these names or IDs. */
     UnixAccounts lookUp(Set<String> namesAndIds, Call call) throws HostException;
 
-    /** The accounts that matter to these users. */
+    /** Looks up the accounts that have the name or ID of one of these users or of their Unix groups. */
     default UnixAccounts lookUp(List<GroupUser> users, Call call) throws HostException {
         Set<String> keys = new TreeSet<>();
         for (GroupUser user : users) {
@@ -47,7 +47,10 @@ public interface UserAccounts {
     void copyPassword(Path database, boolean keepRid, String group, Path state, String user, Call call)
             throws HostException;
 
-    /** Gives the group's SMB server this SID. Refused if it has another one, and has users or is running. */
+    /**
+     * Gives the group's SMB server this SID. A different existing SID is replaced only if the server is stopped and has
+     * no users.
+     */
     void setServerSid(String group, Path state, String sid, Call call) throws HostException;
 
     /** Deletes a user from the group's Samba database, if it is there, and ends its sessions. */

@@ -238,7 +238,9 @@ public final class EmbeddedHost implements Host, AutoCloseable {
         return probe;
     }
 
-    /** Uses the real fence agents, because one such as fence_dummy can switch a file. */
+    /**
+     * Uses the real fence agents, because fence_dummy, for example, needs no hardware and keeps its state in a file.
+     */
     @Override
     public FenceDevices fences() {
         return fences;

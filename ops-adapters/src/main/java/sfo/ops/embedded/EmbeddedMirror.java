@@ -206,7 +206,7 @@ final class EmbeddedMirror implements Mirror {
         host.faults().around("connect", Faults.APPLY, call, () -> {
             boolean reached = host.act(() -> host.world().locked(() -> reaches(id, claim, target)));
             if (!reached) {
-                return true; // it is connected already
+                return true; // The mirror is already connected.
             }
             if (!equal) {
                 other.begins();
@@ -254,7 +254,7 @@ final class EmbeddedMirror implements Mirror {
             throw new IOException(target.host() + " has not recorded that " + id + " is about to be overwritten");
         }
         Entry entry = volumes.need(id);
-        // Record first: after an interruption below, the mirror has no connection and becomes SOLO.
+        // Write the record first. If the steps below are interrupted, the mirror has no connection and becomes SOLO.
         volumes.record(
                 id, equal ? entry.with(Sync.REPLICATING) : entry.withoutBefore().with(Sync.SYNCING));
         long boot = world.power(host.appliance()).boot();

@@ -103,7 +103,7 @@ final class PrimaryAdapter implements Adapter<Resource.PrimaryVolume> {
     public void revert(Resource.PrimaryVolume resource, Facts before, Call call) throws HostException {
         VolumeId id = new VolumeId(resource.group(), resource.volume().name());
         if (before.get("role").equals("primary") && !before.get("served").equals("yes")) {
-            return; // It was primary before the step, and a claim is never lowered.
+            return; // Nothing to undo: the volume was already primary, and a claim is never lowered.
         }
         host.change(() -> {
             // After a boot, the record can name a role that is not running.

@@ -53,7 +53,9 @@ final class TargetAdapters {
         return file(host.world(), host.appliance(), group);
     }
 
-    /** The volume that a LUN lies on, as the group's server on {@code appliance} serves it now; empty if it does not. */
+    /**
+     * The volume from which the group's server on {@code appliance} serves a LUN; empty if the LUN is not served there.
+     */
     static Optional<VolumeId> volume(World world, String appliance, String group, String iqn, Lun lun)
             throws IOException {
         return volume(world, appliance, Disk.read(file(world, appliance, group), Server.class), iqn, lun);

@@ -56,8 +56,9 @@ public final class Exec {
     private static final String LAUNCH = "jdk.lang.Process.launchMechanism";
 
     static {
-        // The default starts each command through jspawnhelper. That is slower, and the helper refuses to work for a
-        // running JVM once the JDK on disk has been updated. VFORK is deprecated in JDK 25, and only Linux has it.
+        // Replace the JDK's default launch mechanism, which starts each command through jspawnhelper. That is slower,
+        // and the helper refuses to work for a running JVM once the JDK on disk has been updated. VFORK is deprecated
+        // in JDK 25, and only Linux has it.
         if (System.getProperty(LAUNCH) == null && Architecture.current().isPresent()) {
             System.setProperty(LAUNCH, Runtime.version().feature() < 25 ? "VFORK" : "FORK");
         }
@@ -182,8 +183,8 @@ public final class Exec {
     }
 
     private static List<String> shielded(List<String> argv) throws IOException {
-        // Check first: the wrapper's exit code for a missing program could be mistaken for the result of a file system
-        // check.
+        // Check that the program exists first: the wrapper's exit code for a missing program could be mistaken for the
+        // result of a file system check.
         Path program = find(argv.get(0)).orElseThrow(() -> new IOException("the command is not installed"));
         List<String> shielded = new ArrayList<>(SHIELD);
         shielded.add(program.toString());

@@ -353,7 +353,7 @@ public final class Native {
             try {
                 C.setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, CUBIC, CUBIC.length);
             } catch (LastErrorException e) {
-                // The link works without it if the kernel lacks CUBIC, or does not allow it to this user.
+                // Keep BBR if the kernel lacks CUBIC or does not allow this user to select it. The link still works.
                 if (e.getErrorCode() != ENOENT && e.getErrorCode() != EPERM) {
                     throw e;
                 }

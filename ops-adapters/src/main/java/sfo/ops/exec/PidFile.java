@@ -19,7 +19,7 @@ public final class PidFile {
     private @Nullable RandomAccessFile commandLine;
     private long pid;
 
-    /** @param isDaemon tells the daemon from another process that has got the ID in a stale file */
+    /** @param isDaemon checks that a process is the daemon, because the ID in a stale file may have been reused */
     public PidFile(Path file, LongPredicate isDaemon) {
         this.file = file;
         this.isDaemon = isDaemon;

@@ -54,7 +54,7 @@ public final class ReadLock {
     }
 
     private static boolean tryLock(int fd, long offset) {
-        // The other fields are zero: F_RDLCK, SEEK_SET, and no end.
+        // A struct flock. Only l_start is set; the zeros elsewhere mean F_RDLCK, SEEK_SET and an unlimited length.
         ByteBuffer lock = ByteBuffer.allocateDirect(FLOCK_BYTES).order(ByteOrder.nativeOrder());
         try {
             C.fcntl(fd, F_OFD_SETLK, lock.putLong(L_START, offset));

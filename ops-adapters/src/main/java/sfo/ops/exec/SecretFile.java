@@ -52,7 +52,7 @@ public final class SecretFile {
     public static void write(Path file, String text) throws IOException {
         Path aside = file.resolveSibling(file.getFileName() + ".new");
         Files.deleteIfExists(aside);
-        // Durable.write fills this file and renames it.
+        // Create the temporary file with owner-only permissions. Durable.write then fills and renames it.
         Files.createFile(aside, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
         Durable.write(file, text.getBytes(StandardCharsets.UTF_8));
     }

@@ -17,7 +17,8 @@ import sfo.ops.api.HostException;
  * Suspends I/O briefly, such that no deadline or crash leaves it suspended.
  *
  * <p>A guard process, which the agent never kills, runs both commands. It resumes when the work ends, when the agent
- * dies, or at a time limit. If the guard is killed, the agent starts another. If both are, {@link #recover} does.
+ * dies, or at a time limit. If the guard is killed, the agent starts another. If both the guard and the agent are
+ * killed, {@link #recover} resumes the I/O.
  *
  * @param record a file in the run directory that exists while a suspension of ours may be in effect
  */

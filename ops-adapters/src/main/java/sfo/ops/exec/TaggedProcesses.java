@@ -106,7 +106,7 @@ final class TaggedProcesses {
             boolean becomes = true;
             while (environment.isEmpty() && becomes && System.nanoTime() < until) {
                 becomes = isInExec(pid);
-                // Read again in either case, because the exec may have just finished.
+                // Read again even if no exec is in progress, because one may have just finished.
                 environment = environment(pid);
             }
             return ("\0" + environment).contains("\0" + prefix);
@@ -120,8 +120,9 @@ final class TaggedProcesses {
     }
 
     /**
-     * Whether the process is in the middle of exec: it has memory (vsize) and no environment yet (env_end). Neither a
-     * kernel thread nor a zombie has memory, and an environment that is empty has an end too. Source: proc(5), stat.
+     * Whether the process is in the middle of exec: it has memory (vsize) and no environment yet (env_end). This
+     * excludes kernel threads and zombies, whose vsize is 0, and processes with an empty environment, whose env_end is
+     * set. Source: proc(5), stat.
      */
     private static boolean isInExec(long pid) throws IOException {
         String stat = Files.readString(Path.of("/proc/" + pid + "/stat"), StandardCharsets.ISO_8859_1);

@@ -82,7 +82,7 @@ public final class FenceAgents implements FenceDevices {
         try {
             switched = maskedOutput(run(fence, secrets, "off"), secrets);
         } catch (HostException e) {
-            // The device may have cut the power despite the error.
+            // Still query the state, because the device may have cut the power despite the error.
             switched = String.valueOf(e.getMessage());
         }
         try {

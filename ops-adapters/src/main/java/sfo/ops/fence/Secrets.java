@@ -37,7 +37,7 @@ record Secrets(Map<String, String> options) {
     /** Replaces every secret value in the text. */
     String mask(String text) {
         String masked = text;
-        // One value may contain another.
+        // Mask the longest values first, because one value may contain another.
         List<String> longestFirst = options.values().stream()
                 .filter(value -> !value.isBlank())
                 .sorted(Comparator.comparingInt(String::length).reversed())

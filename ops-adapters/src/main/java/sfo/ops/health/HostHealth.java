@@ -85,7 +85,7 @@ public final class HostHealth implements HealthProbes {
                             parts.backEnds.apply(group.name(), volume)));
         }
         volumes.forEach((name, volume) -> {
-            // A restarted agent does not know when the disks were last used.
+            // A restarted agent does not know when the disks were last used, so it assumes that they have spun down.
             if (last.isEmpty()
                     || last.map(it -> it.volumes.get(name))
                             .filter(it -> it.probe().mayBeAsleep())
@@ -117,7 +117,7 @@ public final class HostHealth implements HealthProbes {
         boolean slow = false;
         boolean held = false;
         for (VolumeWatch volume : watched.volumes.values()) {
-            volume.probe().hangs(); // Samples the progress before the wait.
+            volume.probe().hangs(); // Called only to sample the volume's progress before the wait.
             if (!volume.below.holdsError()) {
                 volume.probe().await(now ? WriteProbe.HANG.plus(PROMPT) : PROMPT);
             }
@@ -126,7 +126,7 @@ public final class HostHealth implements HealthProbes {
             held |= volume.below.waitsForReplica();
         }
         Set<String> offline = parts.offline.of(watched.group.name());
-        // A server that waits for its storage is not at fault.
+        // Do not blame a server for timeouts while it is waiting for its storage.
         if (slow || held) {
             watched.servers.onStorageWait();
         }

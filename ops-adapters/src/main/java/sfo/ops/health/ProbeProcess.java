@@ -83,7 +83,8 @@ final class ProbeProcess {
         lock.lock();
         try {
             used = true;
-            // A process that was killed between two probes says nothing about the volume.
+            // Replace a process that was killed between two probes, so that its death is not reported as a volume
+            // fault.
             if (child == null || child.ask(Request.ACCESS, ROOT).isEmpty()) {
                 child = start();
             }

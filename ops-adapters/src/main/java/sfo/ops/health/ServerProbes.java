@@ -30,7 +30,7 @@ import sfo.protocol.model.Share;
 final class ServerProbes {
     private static final Duration INTERVAL = Duration.ofMillis(2_900);
     private static final Duration TIMEOUT = Duration.ofSeconds(6);
-    /** The delay before a second probe, by which a deliberately restarted server is back. */
+    /** The delay before a second probe. It gives a deliberately restarted server time to come back. */
     private static final Duration SECOND_TRY = Duration.ofMillis(300);
 
     private interface Request {

@@ -96,7 +96,8 @@ final class VolumeWatch {
             return checked.or(
                     () -> Optional.of(Fault.Kind.VOLUME.fails(name, "volume " + name + " fails writes: " + error)));
         }
-        // If the back end can inspect its disk, it has just found the disk to be slow but not hung.
+        // Report no hang if the write is waiting for a disk that the back end can inspect. The back end has just found
+        // that disk to be slow, not hung.
         if (hangs && !below.waitsForReplica() && !(hangsBelow && below.disk().isPresent())) {
             return Optional.of(Fault.Kind.VOLUME.hangs(
                     name,
@@ -136,7 +137,8 @@ final class VolumeWatch {
         if (!Mounts.of(disk).isEmpty()) {
             throw new HostException("volume " + volume.name() + " cannot be checked while it is mounted");
         }
-        // Rewriting a block shows whether the disk takes writes, before a checker mistakes that for damage.
+        // First rewrite a block to test that the disk accepts writes. The file system checker would mistake write
+        // errors for damage.
         Exec.Output rewrite = exec.run(
                 call,
                 "dd",
@@ -174,7 +176,7 @@ final class VolumeWatch {
      */
     void freeIfHungUntil(long deadline, Call call) throws HostException {
         Optional<Fault> hang;
-        below.diagnose(Symptom.STUCK, call); // Samples the disk's progress.
+        below.diagnose(Symptom.STUCK, call); // Takes a first sample of the disk's progress.
         do {
             RunFiles.pause(SAMPLE_INTERVAL);
             hang = below.diagnose(Symptom.STUCK, call).filter(Fault::hangs);
@@ -190,7 +192,7 @@ final class VolumeWatch {
         }
     }
 
-    /** Frees a failed volume for its unmount. A lazy unmount does that without killing local processes. */
+    /** Frees a failed volume so that it can be unmounted. Where a lazy unmount is used, no local process is killed. */
     synchronized void cutOffIfFailed(Call call) throws HostException {
         Optional<Fault> fault = cutOff ? Optional.empty() : fault(call).filter(it -> it.isOfStorage() && it.isOutage());
         if (fault.isPresent()) {

@@ -70,7 +70,7 @@ final class WriteProbe {
         probe.await(age);
     }
 
-    /** For a volume that was mounted at an unknown time. */
+    /** Assumes that the disk has spun down. Use this if it is unknown when the volume was last used. */
     void assumeAsleep() {
         awakeAt = System.nanoTime() - Timings.SPIN_DOWN.toNanos();
     }
@@ -170,8 +170,8 @@ final class WriteProbe {
     }
 
     /**
-     * Whether the mount is the agent's own, which the first probe recorded. A remounted file may have another loop
-     * device.
+     * Whether this is the mount that the first probe saw. Also compares backing files, because a remount can change the
+     * loop device.
      */
     private boolean isOwn(Mounts.Mount lowest) {
         Mounts.Mount own = first.orElse(lowest);
@@ -183,7 +183,7 @@ final class WriteProbe {
     private String write(boolean awake, boolean thorough) throws HostException {
         Call call = Call.within(LIMIT);
         String cause = awake ? file.write(call) : thorough ? file.open() : "";
-        // A full volume needs no repair, and is as full on the standby.
+        // A full volume counts as working: it needs no repair, and the standby's replica is just as full.
         boolean works = cause.isEmpty() || cause.startsWith("No space left") || cause.contains("quota exceeded");
         if (thorough && (works || ProbeFile.isAboutPath(cause))) {
             Optional<String> visible = creation.inspect();

@@ -29,8 +29,8 @@ import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource;
 
 /**
- * The shares and LUNs that are broken in a volume's own content, and those that were left out of a server because of that.
- * The latter are listed in the run directory, so that a restarted agent knows them.
+ * Tracks the shares and LUNs whose directories or files are broken, and which of them were left out of a server. The
+ * omitted ones are listed in the run directory, so that a restarted agent knows them.
  */
 final class OfflineResources {
     private static final List<String> SERVERS = List.of("SmbServer", "NfsServer", "IscsiServer");

@@ -57,7 +57,7 @@ final class SlowFlushes {
         probes.keySet()
                 .removeIf(key ->
                         key.group.equals(group.name()) && !group.volumes().contains(key.volume));
-        // A shared disk rejects the flushes of a standby.
+        // On a standby, measure only local replicas, because a shared disk rejects a standby's flushes.
         List<Key> keys = group.volumes().stream()
                 .filter(volume -> served
                         || (volume.kind().hasReplica() && group.replicaHolders().contains(self)))
@@ -123,7 +123,7 @@ final class SlowFlushes {
             }
             return new Result(Optional.empty(), REFRESH);
         } catch (HostException e) {
-            // The health probes report a disk that is missing or has failed.
+            // Only log the error, because the health probes report a missing or failed disk.
             LOG.debug("Cannot time the flushes of volume {}: {}", key.volume.name(), e.getMessage());
             return new Result(last.slowness, RETRY);
         }

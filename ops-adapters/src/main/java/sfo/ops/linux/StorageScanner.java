@@ -193,7 +193,7 @@ public final class StorageScanner {
         List<FoundView> found = new ArrayList<>();
         for (List<Mounts.Mount> pool : pools.values()) {
             String point = pool.get(0).point().toString();
-            Map<Object, Path> paths = new LinkedHashMap<>(); // By device number, to merge repeated mounts.
+            Map<Object, Path> paths = new LinkedHashMap<>(); // Keyed by device number, to merge repeated mounts.
             for (String line : lines(call, "btrfs-progs", "btrfs", "subvolume", "list", point)) {
                 call.check("listing subvolumes");
                 Matcher subvolume = SUBVOLUME.matcher(line);

@@ -133,7 +133,10 @@ public final class VolumeBackEnds implements Mirror {
         return backEnd(volume).disk().apply(group);
     }
 
-    /** The volume as its engine on this appliance has it, which differs from the definition during a conversion. */
+    /**
+     * The definition under which the volume runs on this appliance. During an engine conversion, it differs from the
+     * group's definition.
+     */
     private Volume running(String group, Volume volume) throws HostException {
         return conversion.pending(group, volume).orElse(volume);
     }

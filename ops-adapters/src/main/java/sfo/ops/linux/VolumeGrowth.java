@@ -23,7 +23,9 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
-/** Grows the volumes of a Linux host. A file for each volume holds the size that was prepared, until it is finished. */
+/**
+ * Grows the volumes of a Linux host. Until a volume's growth is finished, a file records the size that was prepared.
+ */
 final class VolumeGrowth implements Growth {
     private final Path directory;
     private final QemuGrowth builtIn;

@@ -58,7 +58,7 @@ final class HostServices {
 
     /**
      * Keeps the servers of packages that are not yet installed from starting. An administrator's own policy stays in
-     * place, and {@link #disable} stops what it allowed.
+     * place, and {@link #disable} stops any server which that policy allowed to start.
      *
      * @return the environment entry that apt needs
      */
