@@ -73,7 +73,10 @@ final class Leftovers {
         run("rm", "-rf", "--one-file-system", directory);
     }
 
-    /** Skips a device that detaches itself, because it may belong to another test a moment later. */
+    /**
+     * Detaches the directory's loop devices. Skips autoclear devices, which detach themselves and may belong to another
+     * test a moment later.
+     */
     private static void detachLoopDevices(Path directory) {
         for (String device : names(Path.of("/sys/block"))) {
             String loop = "/sys/block/" + device + "/loop/";

@@ -33,8 +33,9 @@ import sfo.testing.SimulatedDisk;
 
 /**
  * The base of tests that change this machine. Each test has a directory and network namespaces of its own, so tests run
- * concurrently. The processes, mounts and loop devices that use them are removed afterwards. A test that keeps a copy of
- * all mounts, or cannot tolerate a brief copy of its own, must be {@code @Isolated}.
+ * concurrently. The processes, mounts and loop devices that use them are removed afterwards. A test must be
+ * {@code @Isolated} if it keeps a copy of the machine's mounts, or if it fails when another test briefly copies its
+ * mounts.
  */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Execution(ExecutionMode.CONCURRENT)

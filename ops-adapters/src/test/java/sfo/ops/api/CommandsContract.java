@@ -39,7 +39,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
         revert(before);
     }
 
-    /** The agent is killed again and again. */
+    /** Simulates an agent that is killed during each revert, one command later each time. */
     @Test
     void aRepeatedlyInterruptedRevertEventuallyCompletes() throws Exception {
         Facts before = inspect();

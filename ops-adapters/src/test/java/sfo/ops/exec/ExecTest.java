@@ -73,7 +73,8 @@ class ExecTest {
 
     @Test
     void killsAChildThatKeepsTheOutputOpen() throws Exception {
-        // The JDK closes the pipes of a process that exits before anything reads them, so the shell must outlive that.
+        // The shell sleeps before it exits, because the JDK closes the pipes of a process that exits before anything
+        // reads them.
         String awaitsChild = "while ! [ -e \"$0\" ]; do sleep 0.01; done; sleep 1";
         assertThatThrownBy(() -> shell(call(), FORKS + awaitsChild))
                 .isInstanceOf(HostException.class)

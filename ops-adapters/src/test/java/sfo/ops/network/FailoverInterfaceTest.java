@@ -217,7 +217,7 @@ class FailoverInterfaceTest extends Sandbox {
         assertThat(inspect(raised(definition)).get("state")).isEqualTo("down");
     }
 
-    /** Otherwise a failover that rolls back could lose acknowledged writes. */
+    /** If clients were answered before the interface opens, a rollback could lose acknowledged writes. */
     @Test
     void noClientIsAnsweredBeforeItOpens() throws Exception {
         FailoverInterface definition = usual();

@@ -42,7 +42,8 @@ class SpareNicTest extends Sandbox {
         ClosedInterface closedStep = moves
                 ? new ClosedInterface(lan.groupA, TestNetwork.on("eth1,spare,no-mac-test"), "a")
                 : this.closedStep;
-        // The kernel attaches a queue at the first link-up, and removes it only when the NIC moves.
+        // If the NIC will stay, bring it up once before recording its state. The kernel attaches a queue at the first
+        // link-up, and removes it only when the NIC moves.
         ip(lan.a, moves ? "" : "link set eth1 up", "link set eth1 " + state);
         String host = lan.dump("a");
         Facts before = closed.inspect(closedStep, call());

@@ -202,7 +202,8 @@ public final class TestNetwork {
     }
 
     boolean clientReaches(String address) {
-        // After an unanswered ping, the next address resolution is up to a second away, which is this ping's limit.
+        // Flush unresolved entries. After an unanswered ping, the kernel waits up to a second before it resolves the
+        // address again, and this ping would time out.
         ip(client, "neighbour flush dev eth0 nud incomplete");
         return attempt(in(client), "ping", "-n", "-c1", "-W1", address).ok();
     }

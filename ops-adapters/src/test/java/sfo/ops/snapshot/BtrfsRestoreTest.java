@@ -47,7 +47,7 @@ class BtrfsRestoreTest extends RestoreContract {
     @Test
     void aChangedHardLinkVisitsNoUnrelatedDirectory() throws Exception {
         onVolume("mkdir data/{a,b,many}; touch data/many/{1..100}; echo old >data/a/f; ln data/a/f data/b/f");
-        String then = dump(); // Before the snapshot, because it changes the access times.
+        String then = dump(); // Dump before the snapshot, because dumping changes the access times.
         snapshot();
         for (String change : List.of("echo new >data/b/f", "rm data/a/f", "ln data/a/f data/docs/third")) {
             onVolume(change);

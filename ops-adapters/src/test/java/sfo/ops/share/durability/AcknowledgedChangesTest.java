@@ -51,7 +51,7 @@ class AcknowledgedChangesTest extends ServedDisk {
                 .isEmpty();
     }
 
-    /** The negative control. */
+    /** The negative control: shows that these tests detect lost changes. */
     @LongTest
     @Test
     void relaxedDurabilityLosesChangesOfBothProtocolsButNoWrite() throws Exception {

@@ -205,7 +205,7 @@ final class Clients implements AutoCloseable {
                 nfs.call("nfs_link", "/" + file, "/" + fresh);
                 model.put(fresh, node(file));
             }
-            // libnfs cannot change the mode of a directory by NFSv4.
+            // Use NFSv3, because libnfs cannot change the mode of a directory over NFSv4.
             case NFS_CHMOD_DIRECTORY -> nfsFile(change, version3, pick(emptyDirectories()));
             default -> nfsFile(change, nfs, file());
         }
@@ -233,7 +233,7 @@ final class Clients implements AutoCloseable {
             }
             case NFS_CHOWN -> {
                 int owner = 3000 + names++;
-                // By NFSv4, libnfs 5.0.2 reports success and changes nothing.
+                // Use NFSv3, because over NFSv4, libnfs 5.0.2 reports success and changes nothing.
                 version3.call("nfs_chown", "/" + file, owner, 0);
                 node.put("owner", Integer.toString(owner));
             }

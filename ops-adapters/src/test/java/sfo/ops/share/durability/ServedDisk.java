@@ -44,10 +44,10 @@ abstract class ServedDisk extends Sandbox {
         } else {
             var device = disk.attachDevice(argv -> argv);
             mkfs(fileSystem, device);
-            // A periodic commit would hide a missing flush, and disturb the counts.
+            // Postpone periodic commits, which would hide a missing flush and disturb the counts.
             sh("mount -o noatime$1 $0 vol", device, fileSystem.equals("xfs") ? "" : ",commit=300");
             atEnd(() -> run("umount", "--lazy", host.volume));
-            // zfs-fuse has no extended attributes.
+            // These modules need extended attributes, so they are not loaded on zfs-fuse.
             options.put("vfs objects", "acl_xattr streams_xattr");
         }
         atEnd(host::killServers);

@@ -90,7 +90,7 @@ abstract class NfsLeaseContract extends Sandbox {
         assertThat(holds(adapter(), before)).isTrue();
     }
 
-    /** The whole grace period is longer than this test waits. */
+    /** The test times out unless the server ends the grace period early. */
     @Test
     void endsTheGracePeriodWhenTheKnownClientsHaveReclaimed() throws Exception {
         NfsServer server = server(ServerSettings.LONGEST_LEASE, Map.of());
@@ -111,7 +111,7 @@ abstract class NfsLeaseContract extends Sandbox {
         }
     }
 
-    /** The holder is late because TCP backed off during the outage. */
+    /** Simulates a lock holder that returns late because TCP backed off during the outage. */
     @LongTest
     @Test
     void keepsALockForAClientThatReturnsLaterThanAShortLease() throws Exception {

@@ -38,7 +38,7 @@ class NfsLeaseOnHostTest extends NfsLeaseContract {
         }
     }
 
-    /** With a lease of 10 s, the same silence is the negative control. */
+    /** The case with a lease of 10 s is the negative control, in which the client loses its lock. */
     @LongTest
     @ParameterizedTest
     @CsvSource({"90, 10010", "10, 0"})

@@ -86,7 +86,7 @@ class SmbClientsOnHostTest extends Sandbox {
         String put = "put " + Files.writeString(dir.resolve("local"), "text") + " sub/file";
 
         assertThat(host.smb("one", "%", "mkdir sub; " + put)).doesNotContain("NT_STATUS");
-        // Listing the shares starts helpers that use the same cache.
+        // List the shares, because that starts Samba helpers that use the same ID mapping cache.
         host.client("smbclient", "-s/dev/null", "-U%", "-L", ServerHost.ADDRESS);
         assertThat(host.smb("one", "visitor%none", put)).doesNotContain("NT_STATUS");
         assertThat(host.smb("one", "%", put)).doesNotContain("NT_STATUS");
