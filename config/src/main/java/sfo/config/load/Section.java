@@ -289,7 +289,10 @@ public final class Section {
         return has(key) ? sections(key, "a list of objects: [ { … } ]") : List.of();
     }
 
-    /** Notes an {@link Invalid} that the action throws as a problem of this object, and returns whether there was none. */
+    /**
+     * Runs the action and returns whether it succeeded. If it throws {@link Invalid}, records the error as a problem of
+     * this object.
+     */
     public boolean check(Runnable action) {
         try {
             action.run();
@@ -300,7 +303,7 @@ public final class Section {
         }
     }
 
-    /** Notes a problem of this object, given in the form of the message of an {@link Invalid}. */
+    /** Records a problem of this object. The message must have the same format as that of an {@link Invalid}. */
     public void reject(String message) {
         Matcher parts = INVALID.matcher(message);
         String where = at.isEmpty() ? "" : at.substring(0, at.length() - 1) + ": ";

@@ -204,7 +204,10 @@ public record Settings(
                 true);
     }
 
-    /** The list is not copied: a running agent passes a thread-safe view that grows when an appliance joins. */
+    /**
+     * Returns a copy with these peers. The list itself is not copied, because a running agent passes a thread-safe view
+     * that grows when an appliance joins.
+     */
     public Settings withPeers(List<Peer> others) {
         return new Settings(
                 appliance,

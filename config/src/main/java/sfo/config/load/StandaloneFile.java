@@ -31,7 +31,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.config.load.SettingsErrors.Problem;
 
-/** Reads a HOCON or JSON file that can refer to nothing: no other file, no URL, no variable. */
+/** Reads a self-contained HOCON or JSON file. References to other files, URLs and variables are not allowed. */
 public final class StandaloneFile {
     public static final int MAX_MEBIBYTES = 2;
 

@@ -22,7 +22,7 @@ public record Drill(
         FAILED,
         /** The check did not run because a prerequisite failed. A whole drill never has this outcome. */
         SKIPPED,
-        /** Ended by a failover or by a change of the mirror. It proves nothing. */
+        /** A failover or a change of the mirror ended the drill early, so it neither passed nor failed. */
         INTERRUPTED
     }
 

@@ -6,10 +6,11 @@ import java.util.Optional;
 import sfo.protocol.model.Claim;
 
 /**
- * A request to restore from a snapshot. It is stored on the volume. Paths begin with a slash, which is the volume's root.
+ * A request to restore from a snapshot. It is stored on the volume. Paths begin with a slash, which is the volume's
+ * root.
  *
- * @param snapshot its {@link SnapshotView#id}
- * @param to equal to {@code path} for a restore in place
+ * @param snapshot the snapshot's {@link SnapshotView#id}
+ * @param to the destination; equal to {@code path} for a restore in place
  * @param resources the paths of the volume's shares and LUNs, by resource name
  * @param lunBytes the sizes of the LUNs, by path
  * @param skipped the resources that the operator has left out of service
@@ -37,11 +38,11 @@ public record SnapshotRestore(
     /**
      * What a restore would do.
      *
-     * @param written the number of files and directories that it creates or changes
-     * @param stops the shares and LUNs that are offline meanwhile
+     * @param written the number of files and directories that the restore creates or changes
+     * @param stops the shares and LUNs that are offline during the restore
      * @param kept the paths that the snapshot lacks, and that stay as they are
      * @param replaces whether the destination exists
-     * @param saves whether it first saves what it replaces
+     * @param saves whether the restore first saves the data that it replaces
      * @param earlierVolume whether the snapshot is of a destroyed volume with the same name
      */
     public record Preview(

@@ -227,9 +227,9 @@ public final class Views {
      * @param kind {@code failover}, {@code start}, {@code resume} or {@code handover}; {@code , undo} or {@code , move}
      *     is appended once an undo or move has continued the operation
      * @param handOverStarted when that undo or move started
-     * @param reopened whether the operation may have served clients before something else continued it, such as a
-     *     reboot or an undo that was given up; {@code ended} is then the end of that continuation
-     * @param moved whether a move has ended it, and the other appliance has started the group
+     * @param reopened whether the operation was continued later, for example by a reboot or an abandoned undo, and may
+     *     have served clients before that; {@code ended} is then the end of that continuation
+     * @param moved whether a move has ended the operation, and the other appliance has started the group
      */
     public record SagaView(
             String id,
@@ -388,7 +388,7 @@ public final class Views {
     /**
      * @param next the next scheduled run, if the service is waiting
      * @param runs the latest runs, newest first; known only on the active appliance
-     * @param lastSuccess when the last successful run began, which is the age of its snapshot or copy
+     * @param lastSuccess when the last successful run began, which determines the age of its snapshot or copy
      * @param overdueAt when an enabled snapshot or sync service becomes overdue unless a run succeeds
      */
     public record ServiceView(

@@ -58,7 +58,7 @@ public sealed interface GroupEvent extends StoredEvent {
 
     /**
      * @param from the appliance to which the claim returns if the operation fails; empty if there is no other owner
-     * @param expires whether the saga may be removed when it is old; false for those of releases before 0.3.0
+     * @param expires whether the saga may be removed when it is old; false for sagas of releases before 0.3.0
      */
     record OperationOpened(
             long ordinal,
@@ -113,14 +113,16 @@ public sealed interface GroupEvent extends StoredEvent {
     record Skipped(long ordinal, List<String> resources, Instant at) implements GroupEvent {}
 
     /**
-     * This appliance starts no automatic failover until it is turned on again.
+     * This appliance starts no automatic failover until automatic failover is enabled again.
      *
-     * @param why empty to end the stop
+     * @param why the cause; empty to allow automatic failovers again
      * @param since identifies the setting to which this applies; see {@link sfo.protocol.model.AutoFailover#since}
      */
     record AutoFailoverStopped(long ordinal, String why, Instant since, Instant at) implements GroupEvent {}
 
-    /** @param settled whether a majority has stored the record, or an operator has overridden that */
+    /**
+     * @param settled whether a majority has stored the record, or an operator has overridden the need for a majority
+     */
     record ReplicaRecorded(long ordinal, ReplicaRecord replicas, boolean settled, Instant at) implements GroupEvent {}
 
     record Destroyed(long ordinal, Instant at) implements GroupEvent {}

@@ -11,7 +11,10 @@ import java.util.Optional;
  * @param suspended whether it has suspended itself after repeated failovers
  */
 public record AutoFailover(Instant since, Optional<Instant> last, boolean suspended) {
-    /** How long a primary acknowledges no write after it loses its replica. The mirror and the failover rules must agree. */
+    /**
+     * How long a primary acknowledges no write after it loses its replica. The mirror and the failover rules must use
+     * the same value.
+     */
     public static final int HOLD_SECONDS = 10;
 
     public static AutoFailover on(Instant now) {

@@ -247,7 +247,7 @@ public record AutoService(
                 withSecrets.or(() -> secrets));
     }
 
-    /** A copy with the defaults of a new service, which differ from those of a service that an earlier release created. */
+    /** A copy with the defaults for a newly created service. Services from earlier releases have different defaults. */
     public AutoService withNewDefaults() {
         return withCopyOptions(
                 keepDeleted.or(() -> deletes ? Optional.of(KEEP_DELETED_DAYS) : Optional.empty()),

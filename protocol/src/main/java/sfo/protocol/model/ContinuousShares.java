@@ -23,7 +23,7 @@ public final class ContinuousShares {
         return shares.stream().anyMatch(ContinuousShares::isOne);
     }
 
-    /** An option of the share with which Samba would not keep its handles. */
+    /** The first option of the share that would prevent Samba from using persistent handles. */
     public static Optional<String> conflictingOption(Share share) {
         return Stream.of("durable handles", "oplocks", "level2 oplocks", "posix locking")
                 .filter(share.options()::containsKey)

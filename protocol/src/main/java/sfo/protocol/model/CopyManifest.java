@@ -52,7 +52,7 @@ public record CopyManifest(
         return Json.text(Map.of("format", FORMAT, "sha256", digest(), "copy", this)) + "\n";
     }
 
-    /** Distinguishes this run's copy from every other. */
+    /** The manifest's SHA-256, which distinguishes this run's copy from every other copy. */
     public String digest() {
         return sha256(Json.bytes(this));
     }
@@ -106,7 +106,10 @@ public record CopyManifest(
                         .anyMatch(own -> own.serial().equals(lun.serial()));
     }
 
-    /** Whether the copy has the secrets that are stored on this volume. A stream has only its own volume's. */
+    /**
+     * Whether the copy includes the secrets stored on the given volume. A ZFS or btrfs send stream includes only the
+     * secrets of the volume that was sent.
+     */
     public boolean hasSecretsOf(String volume) {
         return service.copiesSecrets()
                 && (service.volume().equals(volume)

@@ -5,17 +5,17 @@ import java.util.Optional;
 
 /** Which changes an SMB or NFS server stores before it acknowledges them (ADR 0010). */
 public enum Durability {
-    /** Every change. */
+    /** The server stores every change before it replies. */
     STRICT,
-    /** Every SMB write, and what the client flushes. */
+    /** The server stores every SMB write before it replies, and anything that the client flushes. */
     RELAXED,
-    /** What the client flushes or writes through. */
+    /** The server stores a change before it replies only if the client asks for a flush or write-through. */
     CLIENT;
 
     /** The key in {@link Share#options} that overrides the group's setting. It is not passed to the server. */
     public static final String OPTION = "durability";
 
-    /** The value with which a share follows its group. It is not stored. */
+    /** The option value that makes a share use its group's setting. The value itself is not stored. */
     public static final String INHERITED = "group";
 
     /** @throws Invalid if the share's own setting is neither strict nor client */

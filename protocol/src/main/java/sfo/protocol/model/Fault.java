@@ -25,7 +25,10 @@ public record Fault(
         DETACHED,
         /** The disk below a mirrored volume has failed some requests, and completes others. */
         MEDIA,
-        /** The storage of any other kind of volume reports errors. A handover cannot avoid them without data loss. */
+        /**
+         * The storage of a volume without a block mirror reports errors. A handover cannot avoid them without data
+         * loss.
+         */
         STORAGE,
         /** Clients cannot create files on a volume whose storage works, as when it is full. */
         UNWRITABLE,

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A capability added after the first release. Agents list the names of theirs in surveys, so that a change which an older
- * member cannot carry is refused until that member is upgraded. The names are part of the peer protocol.
+ * A capability added after the first release. Each agent lists its features by name in its survey. A change that needs
+ * a feature is refused until every member supports it. The names are part of the peer protocol.
  */
 public enum Feature {
     /** The agent takes over a group even if tools that the group does not use are missing. */
@@ -21,7 +21,7 @@ public enum Feature {
     PLANNED_MOVES,
     /** The agent enlarges the backing of a replica on request. */
     VOLUME_GROWTH,
-    /** The agent imports a pool that was created on a block device from the built-in mirror. */
+    /** On a volume of the built-in mirror, the agent can import a pool that was created on a block device. */
     EXISTING_DATA,
     /** The agent accepts a new address, gateway or NIC for a failover interface. */
     INTERFACE_CHANGES,
@@ -33,7 +33,7 @@ public enum Feature {
     MANAGED_DRBD,
     /** The agent stores which two members of a larger group have the replicas. */
     SPARES,
-    /** The agent stores the setting, holds writes after a link loss and fails over by itself. */
+    /** The agent stores the automatic failover setting, holds writes after a link loss and fails over by itself. */
     AUTO_FAILOVER,
     /** The agent stores a schedule of drills. */
     DRILLS,

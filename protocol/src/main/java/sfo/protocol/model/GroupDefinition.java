@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
  * @param members two or more appliance names, in the order given at creation
  * @param witnesses appliances that vote on claims and never serve the group
  * @param former the previous quorum settings, which also apply until their change is complete; see {@link #agreed}
- * @param patterns globs over {@link Volume#common} backings, such as {@code drbd:web-*}. A match fails over only after
- *     it has been added to the volumes
+ * @param patterns globs over {@link Volume#common} backings, such as {@code drbd:web-*}. Matching storage fails over
+ *     only after it has been added as a volume
  * @param byKernel the protocols that a kernel server serves. All members use the same server, because file handles are
  *     specific to it
  * @param domain the domain that the SMB server has joined
@@ -337,8 +337,8 @@ public record GroupDefinition(
     }
 
     /**
-     * The highest ID that a share has or an NFS export ever had. File handles contain the export's ID, so the clients of a
-     * removed export could use a new export with the same ID.
+     * The highest ID of any current share or removed NFS export. Export IDs must not be reused: file handles contain
+     * the ID, so the clients of a removed export could access the new export.
      */
     public int lastShareId() {
         return shares.stream().mapToInt(Share::id).reduce(retiredExportId, Math::max);

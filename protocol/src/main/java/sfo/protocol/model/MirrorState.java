@@ -162,7 +162,7 @@ public record MirrorState(
         OFF,
         /** On a primary, the link is synchronous and holds writes. A replica will hold writes once it is promoted. */
         ON,
-        /** A primary has no synchronous link with the wanted setting. */
+        /** The primary's link lacks the requested hold setting or is not synchronous, or there is no link. */
         STALE,
         /** The primary must continue without its replica, and waits for the release. */
         WAITING

@@ -132,7 +132,7 @@ public record NfsExport(Share share, List<NfsClient> rules, Optional<String> v3P
         NfsClient wildcard = null;
         for (NfsClient rule : rules) {
             if (!kernel) {
-                // Ganesha's parser reads two digits of a prefix length.
+                // Ganesha's parser reads only two digits of a prefix length.
                 if (rule.network()
                         .filter(net -> net.prefix() > 99 && net.prefix() < 128)
                         .isPresent()) {

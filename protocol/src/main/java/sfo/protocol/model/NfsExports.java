@@ -135,7 +135,8 @@ public final class NfsExports {
     }
 
     private void requireNested(Mount outer, Mount inner, Mount added) {
-        // An NFSv3 mount does not pass through an NFSv4 path, unless the kernel server has bound it to a directory.
+        // Nesting does not matter here: an NFSv3 mount does not pass through an outer NFSv4-only path, unless the
+        // kernel server has bound that path to a directory.
         if (!inner.v4 && !outer.v3 && (!kernel || outer.path.equals("/"))) {
             return;
         }

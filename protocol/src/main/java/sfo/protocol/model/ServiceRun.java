@@ -36,7 +36,10 @@ public record ServiceRun(
         this(appliance, started, ended, outcome, text, "");
     }
 
-    /** Distinguishes services that had the same name, and so share a history. */
+    /**
+     * The service's kind, path and destination. Services that had the same name share a history, and this text tells
+     * their runs apart.
+     */
     public static String taskOf(AutoService service) {
         return (service.kind() + " /" + service.path() + " " + service.destination()).strip();
     }

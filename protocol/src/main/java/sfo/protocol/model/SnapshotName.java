@@ -10,8 +10,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The parts of a snapshot's stored name, {@code LABEL[.KIND]-TIME}. Snapshots that an operator asks for have the form of
- * scheduled ones, so they are replicated and shown as Previous Versions too.
+ * The parts of a snapshot's stored name, {@code LABEL[.KIND]-TIME}. Manual snapshots are named like scheduled
+ * snapshots, so they are replicated and shown as Previous Versions too.
  *
  * @param label the operator's name for the snapshot, or the name of its auto-service
  * @param kind {@code manual} or {@code restore}; empty for an auto-service
@@ -25,7 +25,7 @@ public record SnapshotName(String label, String kind, Instant takenAt) {
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
 
-    /** Empty for the name of another tool's snapshot. */
+    /** Parses a stored name; empty if another tool took the snapshot. */
     public static Optional<SnapshotName> parse(String id) {
         Matcher parts = FORM.matcher(id);
         try {

@@ -31,8 +31,9 @@ public final class Timings {
     public static final Duration PROOF_WINDOW = Duration.ofSeconds(3);
 
     /**
-     * With automatic failover under the timing rule, a primary that loses its replica acknowledges no write for this long. In any group, clients
-     * wait this long for the agent to end the group's other links.
+     * How long a primary acknowledges no write after losing its replica, if automatic failover relies on timing instead
+     * of a vote. In every group, it also limits how long clients wait for the agent to disconnect the replicas of the
+     * group's other volumes.
      */
     public static final Duration WRITE_HOLD = Duration.ofSeconds(AutoFailover.HOLD_SECONDS);
 

@@ -38,7 +38,8 @@ public sealed interface GroupMessage extends PeerMessage {
      * @param autoStopped why the sender starts no more automatic failovers; or empty
      * @param replicas the record that the sender has stored; empty from an agent that stores none
      * @param health empty from an older agent, from a witness, and before the first probe
-     * @param extensions the extended leases that the sender has stored: its own as a request, another's as its consent
+     * @param extensions the extended leases that the sender has stored: an entry for the sender is a request, and an
+     *     entry for another appliance is the sender's consent
      * @param endedExtensions the extended leases that the sender knows to have ended
      * @param shuttingDown whether the sender is a standby whose system is shutting down
      */
@@ -224,7 +225,8 @@ public sealed interface GroupMessage extends PeerMessage {
     /**
      * Reports that a definition was stored or refused.
      *
-     * @param version the stored definition's version, or else the higher version that a new definition must have
+     * @param version the stored definition's version, or, after a refusal, the higher version that a new definition
+     *     must have
      */
     record DefinitionKept(String from, String group, long version, Optional<String> refused) implements GroupMessage {}
 
@@ -313,8 +315,8 @@ public sealed interface GroupMessage extends PeerMessage {
         }
 
         /**
-         * Whether this is a vote for the claim. A refusal of another proposal is not, even if it names the claim as the
-         * highest.
+         * Whether this answer is a vote for the claim. The claim must also be the proposed one, because a refusal of
+         * another proposal can name the same claim as the highest.
          */
         public boolean grants(Claim claim) {
             return proposed.equals(claim) && highest.equals(claim);
@@ -368,7 +370,7 @@ public sealed interface GroupMessage extends PeerMessage {
     record Opened(String from, String group, Claim claim) implements GroupMessage {}
 
     /**
-     * The receiver of a permit serves nothing, and never will under that claim.
+     * The appliance that received a permit is not serving the group, and will never serve it under that claim.
      *
      * @param successor the later claim of a third appliance, to which the group may have moved on in the meantime
      */

@@ -78,7 +78,7 @@ public record Hello(
                 .anyMatch(member -> member.uid() == systemUid && !member.state().equals("down"));
     }
 
-    /** The highest of its claims. */
+    /** The highest of the appliance's claims. */
     @JsonIgnore
     public Claim highestClaim() {
         return groups.stream()

@@ -44,8 +44,8 @@ public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardSt
             String server, int port, String security, String from, List<String> to, String user, String password) {}
 
     /**
-     * @param domain follows an appliance's name in its host name; may be empty
-     * @param readToken the token's SHA-256 in hex, like the operator token; empty while it is not needed
+     * @param domain the DNS domain that is appended to an appliance's name; may be empty
+     * @param readToken the token's SHA-256 in hex, like the operator token; empty while no token is needed
      */
     public record Dashboard(boolean remote, int port, String domain, String readToken, String operatorToken) {
         public static final Dashboard OFF = new Dashboard(false, 7802, "", "", "");

@@ -31,7 +31,10 @@ public record Facts(@JsonValue Map<String, String> values) {
         return new Facts(map);
     }
 
-    /** Returns a copy that makes the unmount end whatever keeps the file system busy, and report each as progress. */
+    /**
+     * Returns a copy that forces the unmount. The processes and mounts that keep the file system busy are then removed,
+     * and each is reported as progress.
+     */
     public Facts withForcedUnmount() {
         return with("unmount", "forced");
     }
@@ -40,7 +43,10 @@ public record Facts(@JsonValue Map<String, String> values) {
         return get("unmount").equals("forced");
     }
 
-    /** Returns a copy that says that the resource has not failed, but must be applied again, as around a restore. */
+    /**
+     * Returns a copy that marks a planned update: the resource has not failed, but must be applied again, for example
+     * before and after a snapshot restore.
+     */
     public Facts withPlannedUpdate() {
         return with("update", "planned");
     }

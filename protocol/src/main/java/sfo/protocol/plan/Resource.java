@@ -189,8 +189,8 @@ public sealed interface Resource {
     }
 
     /**
-     * The ZFS pool on a primary volume is imported, its root dataset mounted at {@code mountPoint} and the others below it; its
-     * property {@code sfo:claim} is {@code claim}. Its revert exports it.
+     * The ZFS pool on a primary volume is imported, its root dataset mounted at {@code mountPoint} and the others below
+     * it; its property {@code sfo:claim} is {@code claim}. Reverting exports the pool.
      */
     record ImportedPool(String group, Volume volume, String mountPoint, Claim claim) implements Resource, OfVolume {
         @Override
@@ -209,7 +209,7 @@ public sealed interface Resource {
         }
     }
 
-    /** The group's own network namespace exists, with loopback alone. */
+    /** The group's own network namespace exists, with only a loopback interface. */
     record GroupHost(String group) implements Resource {
         @Override
         public String title() {
@@ -290,7 +290,8 @@ public sealed interface Resource {
      * @param mounts the mount points, by volume name
      * @param state the directory on a group's volume that holds the user database, SID and machine account
      * @param domain the domain that the server has joined
-     * @param settings empty in a plan of version 0.1.0 or earlier, whose server an upgraded agent must not restart
+     * @param settings empty in a plan of version 0.1.0 or earlier; an upgraded agent must not restart the server of
+     *     such a plan
      * @param mixed the names of the shares whose files NFS clients reach too
      */
     record SmbServer(

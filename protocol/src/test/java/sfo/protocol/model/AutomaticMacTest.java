@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class AutomaticMacTest {
     @Test
     void isStableAndIndependentOfMemberOrder() {
-        // a change of this value would change the MAC of groups that exist
+        // This value must not change, because existing groups would get a different MAC address.
         assertThat(AutomaticMac.of("g1", "fo0", List.of("a", "b"))).hasToString("02:1a:92:9b:a2:12");
         assertThat(AutomaticMac.of("g1", "fo0", List.of("b", "a")))
                 .isEqualTo(AutomaticMac.of("g1", "fo0", List.of("a", "b")));
