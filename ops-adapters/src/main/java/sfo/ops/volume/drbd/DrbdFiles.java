@@ -176,7 +176,10 @@ public record DrbdFiles(
                 .toList();
     }
 
-    /** The peer of the running resource. The file of an earlier release names none, because there was only one. */
+    /**
+     * The peer that the resource file names. Files from earlier releases name no peer, so the only other member is
+     * returned for them.
+     */
     Optional<String> publishedPeer(Volume volume) throws HostException {
         return read(resourceFile(volume))
                 .flatMap(text -> PEER.matcher(text)

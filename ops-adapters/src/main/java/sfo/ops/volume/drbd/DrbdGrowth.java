@@ -63,8 +63,8 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
     }
 
     /**
-     * Makes the new range equal on both disks, because an online verify compares unused blocks too. The range may contain the
-     * metadata, so DRBD first moves that to the end of the disk. A spare receives the range with its next resync.
+     * Zeroes the added range, because an online verify compares unused blocks too. The range may contain the metadata,
+     * so DRBD first moves the metadata to the end of the disk. A spare receives the range with its next resync.
      */
     private void zeroNewRange(DrbdVolume side, Volume volume, long prepared, Call call) throws HostException {
         Optional<DrbdStatus> now = side.status(volume, call);
@@ -116,11 +116,8 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
     private void setSize(Volume volume, long bytes, Call call) throws HostException {
         String minor = String.valueOf(volume.managedDrbd().orElseThrow().minor());
         exec.need(call, "drbdsetup", "resize", minor, "--size=" + (bytes >> 10) + "k", "--assume-clean");
-        exec.run(
-                call,
-                "drbdsetup",
-                "check-resize",
-                minor); // Notes the metadata's position. drbdadm ignores a failure too.
+        // Record the metadata's new position. Ignore a failure, as drbdadm does.
+        exec.run(call, "drbdsetup", "check-resize", minor);
     }
 
     @Override
@@ -129,14 +126,15 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
             return;
         }
         if (volume.managedDrbd().isPresent()) {
-            replica.confirm(); // The resource must not attach its disk with the former size again.
+            // Confirm that the replica has stored the new size, so that it never reattaches its disk with the old size.
+            replica.confirm();
             DrbdVolume side = mirror.side(group, volume.name());
             synchronized (side) {
                 side.publish(volume);
             }
             setSize(volume, ManagedDrbd.deviceBytes(volume.bytes()), call);
         } else {
-            // Synchronizing the unused space would make the replica inconsistent for hours.
+            // Use --assume-clean, because synchronizing the unused space would make the replica inconsistent for hours.
             DrbdVolume.admin(exec, volume, call, "--", "--assume-clean", "resize");
         }
         Call patience = call.atMost(Duration.ofSeconds(10));

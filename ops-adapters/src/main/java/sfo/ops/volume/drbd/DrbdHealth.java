@@ -136,7 +136,8 @@ final class DrbdHealth implements VolumeHealth {
                 side.hold.thaw(volume, now.get(), call);
             }
         }
-        return false; // The processes that use the volume must still be stopped.
+        // Return false even after a detach, because the processes that use the volume must still be stopped.
+        return false;
     }
 
     /** Waits until the disk responds, or until its driver's recovery is overdue. */

@@ -68,7 +68,9 @@ final class DrbdHold {
      */
     boolean follow(Volume volume, DrbdStatus now, Call call) throws HostException {
         if (armed.isEmpty() && now.isDetached()) {
-            armed = wanted.map(hold -> hold && now.isPrimary()); // DRBD 8.4 keeps the setting with the disk.
+            // Assume the requested setting. DRBD 8.4 stores it with the disk, so it cannot be read while the disk is
+            // detached.
+            armed = wanted.map(hold -> hold && now.isPrimary());
         } else if (armed.isEmpty()) {
             armed = Optional.of(side.running(volume, call).fences());
             side.publish(volume);
@@ -180,7 +182,8 @@ final class DrbdHold {
             throw new HostException("volume " + volume.name() + " is in use, and its writes wait for the replica vote");
         }
         if (side.file.need().sync() == Sync.REPLICATING) {
-            side.discardable.set(); // DRBD counts the thaw as a write.
+            // DRBD counts the thaw as a write. No client has written, so mark that write as discardable.
+            side.discardable.set();
         }
         thaw(volume, now, call);
     }
@@ -191,7 +194,7 @@ final class DrbdHold {
         frozen = false;
     }
 
-    /** @param differs whether a verification has found blocks that only a new link copies */
+    /** @param differs whether a verification has found differing blocks, which are copied only after a reconnect */
     MirrorState describe(MirrorState state, Optional<DrbdStatus> now, boolean differs) {
         if (unsupported) {
             return state;

@@ -49,7 +49,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         return Tools.lacks(Map.of("dmsetup", "dmsetup"), false, "dm-snapshot");
     }
 
-    /** Empty while the layer does not exist. */
+    /** The layer's device; empty while the layer does not exist. */
     Optional<Path> device() throws HostException {
         return find(name);
     }
@@ -91,10 +91,11 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         }
     }
 
-    /** Does nothing on a host without device-mapper snapshots. DRBD must not have the disk open. */
+    /** Creates the layer. Does nothing on a host without device-mapper snapshots. DRBD must not have the disk open. */
     void create(Call call) throws HostException {
         if (device().isEmpty() && lacks().isEmpty()) {
-            exec.run(call, "modprobe", "dm-snapshot"); // dmsetup reports a missing module.
+            // Ignore a failure, because dmsetup reports a missing module below.
+            exec.run(call, "modprobe", "dm-snapshot");
             dm(call, "create", name, "--table", table(sectors(disk), false));
         }
     }
@@ -108,7 +109,8 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
     }
 
     /**
-     * Resumes the layer after an interrupted suspension, even without a record, because earlier releases wrote none.
+     * Resumes the layer after an interrupted suspension. Does so even if no suspension is recorded, because earlier
+     * releases did not record them.
      */
     void recover(Call call) throws HostException {
         suspension.recover();
@@ -152,14 +154,15 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         return snapshot(use).orElseThrow(() -> new HostException("the snapshot " + nameOf(use) + " has vanished"));
     }
 
-    /** False if it does not exist, or if its store has failed. */
+    /** Whether the snapshot exists and its store has not failed. */
     boolean isUsable(Use use, Call call) throws HostException {
         return snapshot(use).isPresent() && dm(call, "status", nameOf(use)).matches("(?s).* snapshot \\d+/.*");
     }
 
     void drop(Use use, Call call) throws HostException {
         if (snapshot(use).isPresent()) {
-            // In this order, an interruption cannot leave a snapshot that the layer's writes bypass.
+            // Remove the snapshot before changing the table. Otherwise an interruption could leave a snapshot that the
+            // layer's writes bypass.
             whileSuspended(call, "remove", "--retry", nameOf(use));
             if (snapshots().isEmpty()) {
                 swap(table(sectors(required()), false), call);

@@ -387,7 +387,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         listeners.forEach(listener -> listener.accept(names[0], names[1]));
     }
 
-    /** Whether something has changed that causes no kernel event. */
+    /** Whether an inspection is due because of a change for which the kernel sends no event. */
     private static boolean isOverdue(DrbdVolume side, Volume volume) throws HostException {
         return side.backing(volume).isPresent()
                 && (side.older(volume).dropIfShortOfSpace(Call.within(INSPECT_TIMEOUT))
@@ -524,7 +524,8 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 provisioning().destroy(side, volume, call);
                 return;
             }
-            side.file.forget(); // The resource itself belongs to the administrator.
+            // Delete only our records, because an unmanaged resource belongs to the administrator.
+            side.file.forget();
             side.disk.forget();
         }
     }
@@ -549,7 +550,8 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
 
     @Override
     public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException {
-        needReplicaOf(group, volume, claim); // DRBD itself records that the replica is inconsistent.
+        // There is no state to save, because DRBD itself records that the replica is inconsistent.
+        needReplicaOf(group, volume, claim);
         if (target.nodeId().isPresent()) {
             DrbdVolume side = side(group, volume.name());
             synchronized (side) {

@@ -12,9 +12,9 @@ import sfo.ops.volume.drbd.kernel.DrbdSuperblock;
 import sfo.protocol.model.Volume;
 
 /**
- * The node ID of a managed resource on DRBD 9: 0 or 1, while the peer has the other. drbdadm derives the first one from the
- * pair's addresses. From then on it is kept, because DRBD refuses metadata with another ID. Call with the monitor of the
- * {@link DrbdVolume} held.
+ * The node ID of a managed resource on DRBD 9: 0 or 1, while the peer has the other. drbdadm derives the initial ID
+ * from the pair's addresses. From then on the ID is kept, because DRBD refuses metadata with another ID. Call with the
+ * monitor of the {@link DrbdVolume} held.
  */
 record DrbdNodeId(Exec exec, DrbdVolume side) {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdNodeId.class);
@@ -27,7 +27,7 @@ record DrbdNodeId(Exec exec, DrbdVolume side) {
         return side.file.sibling("node-id");
     }
 
-    /** Empty on DRBD 8.4, and before the first attach. */
+    /** The node ID; empty on DRBD 8.4, and before the disk is first attached. */
     Optional<Integer> get(Volume volume) throws HostException {
         if (side.backing(volume).isEmpty() || !side.files().isVersion9()) {
             return Optional.empty();
@@ -49,22 +49,24 @@ record DrbdNodeId(Exec exec, DrbdVolume side) {
                     .flatMap(DrbdSuperblock::nodeId)
                     .filter(id -> id <= 1);
         } catch (HostException e) {
-            // A resource with a failed disk still needs its resource file.
+            // Only warn, because the resource file must be written even if the disk has failed.
             LOG.warn("Cannot read the node ID of {}: {}", DrbdVolume.resource(volume), e.getMessage());
             return Optional.empty();
         }
     }
 
     /**
-     * Gives a replica the other ID if it has that of its primary, as a spare or a replacement may. That takes new metadata, and
-     * so a full copy. New metadata accepts any ID, so it is written first.
+     * Switches a replica to the other node ID if it has the same ID as its primary, which can happen on a spare or a
+     * replacement. The switch needs new metadata, and therefore a full resync. The metadata is written before the ID
+     * changes, because new metadata accepts any ID.
      */
     void yieldTo(int primary, Volume volume, Call call) throws HostException {
         if (get(volume).equals(Optional.of(primary))
                 && side.status(volume, call)
                         .filter(now -> now.isPrimary() || now.isConnected())
                         .isEmpty()) {
-            side.older(volume).forget(call); // The older copy's metadata has the former node ID.
+            // Discard the older copy, because its metadata has the former node ID.
+            side.older(volume).forget(call);
             side.writeMetadata(volume, false, call);
             DrbdFiles.write(file(), String.valueOf(1 - primary));
             side.connect(volume, call);

@@ -123,11 +123,15 @@ record DrbdObserver(DrbdVolume side) {
         } else if (now.isDetached() && record.role() == Role.SECONDARY && record.sync() == Sync.REPLICATING) {
             side.file.save(record.in(Sync.OUTDATED, RecordStamps.now()));
         } else if (now.isInconsistent() && !now.isPrimary()) {
-            side.detached.clear(); // DRBD's own metadata now marks the disk as unusable.
+            // Our marker is no longer needed, because DRBD's own metadata now marks the disk as unusable.
+            side.detached.clear();
         }
     }
 
-    /** Why the disk of an idle replica cannot be served. The result must not hide the replica's diverged writes. */
+    /**
+     * Why the disk of an idle replica cannot be served. Skips the disk's identity check in state SOLO, because that
+     * error would hide the replica's diverged writes.
+     */
     private Optional<String> unusable(MirrorRecord record, Optional<DrbdStatus> now, Call call) {
         if (now.filter(status -> status.isPrimary() || status.isDetached()).isPresent()) {
             return Optional.empty();
@@ -154,7 +158,7 @@ record DrbdObserver(DrbdVolume side) {
             try {
                 side.disk.learn(record.volume(), call);
             } catch (HostException e) {
-                // The state must still be recorded. The next probe tries again.
+                // Only warn, because the state must still be recorded below. The next probe tries again.
                 LOG.warn("Cannot record the disk identity of {}/{}: {}", is.group(), is.volume(), e.getMessage());
             }
         }

@@ -103,7 +103,8 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
                 side.hangUp(volume, now, call);
             }
             if (now.disk().equals("Outdated")) {
-                side.admin(resource.volume(), call, "primary", "--force"); // An operator accepted the loss.
+                // Force the promotion of the outdated replica, because an operator has accepted the data loss.
+                side.admin(resource.volume(), call, "primary", "--force");
             } else {
                 side.admin(resource.volume(), call, "primary");
             }

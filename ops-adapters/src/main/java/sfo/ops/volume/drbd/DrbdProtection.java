@@ -18,10 +18,10 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 
 /**
- * Guards against writes to the disk while a managed resource is down, which DRBD cannot track. Unless its stamp
- * from an orderly shutdown matches, such a disk is verified
- * online once it is mirrored again. The primary then reconnects to copy any difference, as after a scrub. Call with the
- * monitor of the {@link DrbdVolume} held.
+ * Guards against writes to the disk while a managed resource is down, which DRBD cannot track. Once mirroring resumes,
+ * the disk is verified online, unless it still matches the stamp (a fingerprint) taken at an orderly shutdown. The
+ * primary then reconnects to copy any difference, as after a scrub. Call with the monitor of the {@link DrbdVolume}
+ * held.
  */
 final class DrbdProtection {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdProtection.class);
@@ -80,7 +80,8 @@ final class DrbdProtection {
         try {
             side.addLayer(volume, call);
         } finally {
-            changes.inspectLeniently(disk.get(), call); // The layer cannot be created on a mounted disk.
+            // Check for writes even if creating the layer failed, as it does when the disk is mounted.
+            changes.inspectLeniently(disk.get(), call);
         }
         if (changes.trust() != Trust.UNCHANGED) {
             changes.unseal();

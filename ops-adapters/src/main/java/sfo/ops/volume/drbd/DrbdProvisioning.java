@@ -167,7 +167,7 @@ final class DrbdProvisioning implements DrbdProvider {
         }
         Optional<Volume> former = recorded(side.file);
         boolean sameDisk = former.isPresent() && isSame(backing(former.get()).path(), backing.path());
-        // The resource may have outlived its record, with or without a layer.
+        // Our own resource may be using the disk, directly or through its layer, even if its record is gone.
         boolean ownHolder = side.layer(former.filter(any -> sameDisk).orElse(volume))
                         .covers()
                 || (now.isPresent()
@@ -176,7 +176,7 @@ final class DrbdProvisioning implements DrbdProvider {
             backing.needUnused();
         }
         String found = wipe ? "" : backing.signatures(exec, call);
-        // An interrupted creation leaves only its own metadata.
+        // Accept a disk that holds only the DRBD metadata from an interrupted creation of this volume.
         boolean unfinished =
                 sameDisk && found.equals("drbd") && side.file.need().claim().isNone();
         if (!found.isEmpty() && !unfinished) {

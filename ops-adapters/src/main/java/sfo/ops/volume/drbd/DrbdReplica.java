@@ -54,7 +54,8 @@ record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
         if (alone && discardable && !refused) {
             side.discardOwnWrites(volume, now, call);
         } else if (alone || (refused && DrbdLink.hasSpares(volume))) {
-            side.giveUp(volume, call); // The requesting primary is authorised, and may not know a spare's history.
+            // Accept a full resync. The requesting primary is authorised, and may not know a spare's DRBD history.
+            side.giveUp(volume, call);
         }
         side.file.save(next);
         side.connect(volume, call);

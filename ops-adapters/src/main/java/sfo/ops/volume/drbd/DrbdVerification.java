@@ -9,8 +9,9 @@ import sfo.ops.volume.Comparison;
 import sfo.protocol.model.Volume;
 
 /**
- * DRBD's online verify. It marks the blocks that differ, and the next link copies them. The checksum algorithm is set only
- * meanwhile, because DRBD refuses to connect to a peer whose resource file names another one, or none.
+ * DRBD's online verify. It marks the blocks that differ, and the next link copies them. The checksum algorithm is set
+ * only during the verification, because DRBD refuses to connect to a peer whose resource file names a different
+ * algorithm or no algorithm.
  */
 record DrbdVerification(DrbdVolume side, Volume volume) implements Comparison.OnlineVerification {
     private static final Duration COMMAND = Duration.ofSeconds(30);
@@ -61,7 +62,9 @@ record DrbdVerification(DrbdVolume side, Volume volume) implements Comparison.On
         synchronized (side) {
             side.verifying = false;
             side.mayHaveVerified = true;
-            side.looked = Optional.empty(); // The watcher reports the differences, and removes the algorithm.
+            // Make the watcher inspect the resource again. It reports the differences and unsets the checksum
+            // algorithm.
+            side.looked = Optional.empty();
         }
     }
 }

@@ -262,7 +262,7 @@ final class DrbdVolume {
                 now.isPresent() && hasDiverged(of.volume(), now.get(), call));
     }
 
-    /** Whether DRBD has ended the connection because of a split brain. A log that cannot be read is no evidence. */
+    /** Whether DRBD has ended the connection because of a split brain. False if the kernel log cannot be read. */
     boolean hasDiverged(Volume volume, DrbdStatus now, Call call) {
         if (!now.isStandAlone()) {
             return false;
@@ -301,7 +301,8 @@ final class DrbdVolume {
 
     /** @param consistent whether the disk holds the volume; otherwise the first connection overwrites it */
     void writeMetadata(Volume volume, boolean consistent, Call call) throws HostException {
-        exec.run(call, "modprobe", "drbd"); // drbdadm chooses the metadata format by the loaded module
+        // Load the module first, because drbdadm chooses the metadata format by the module's version.
+        exec.run(call, "modprobe", "drbd");
         if (status(volume, call).isPresent()) {
             exec.need(call, "drbdsetup", "down", resource(volume));
         }
@@ -351,7 +352,7 @@ final class DrbdVolume {
         hold.onDown();
         link.onHungUp();
         disk.requireSame(volume, call);
-        // The resource file depends on the module's version. A later command reports any failure.
+        // Load the module first, because the resource file depends on its version. A later command reports any failure.
         exec.run(call, "modprobe", "drbd");
         addLayer(volume, call);
         List<String> parts = configured(volume, call).version9()
@@ -384,14 +385,16 @@ final class DrbdVolume {
         attachedAt = System.nanoTime();
         disk.requireSame(volume, call);
         exec.need(call, "drbdsetup", "down", resource(volume));
-        layer(volume).remove(call); // The path may lead to another device now.
+        // Rebuild the layer, because the disk's path may now lead to another device.
+        layer(volume).remove(call);
         return up(volume, call);
     }
 
     void hangUp(Volume volume, DrbdStatus now, Call call) throws HostException {
         link.onHungUp();
         if (!now.isStandAlone()) {
-            // Without --force, a former primary would mark this replica outdated, and DRBD would wait for a dead one.
+            // Without --force, a former primary that is still running would mark this replica outdated, and DRBD would
+            // wait for a former primary that is down.
             adminReplica(volume, call, "disconnect", "--force");
         }
     }
@@ -409,7 +412,8 @@ final class DrbdVolume {
     /** Marks the replica for a full resync. DRBD refuses that while the resource is up without a peer. */
     void giveUp(Volume volume, Call call) throws HostException {
         if (volume.managedDrbd().isPresent()) {
-            writeMetadata(volume, false, call); // DRBD accepts any primary for new metadata.
+            // With new metadata, DRBD accepts a resync from any primary.
+            writeMetadata(volume, false, call);
             return;
         }
         admin(volume, call, "down");
@@ -421,7 +425,8 @@ final class DrbdVolume {
             adminReplica(volume, call, "connect", "--discard-my-data");
             discarding = true;
             if (settings.peers().size() > 1) {
-                admin(volume, call, "adjust"); // reconnects the other peers
+                // Reconnect the other peers.
+                admin(volume, call, "adjust");
             }
         }
     }

@@ -50,7 +50,7 @@ record WireGuardDevice(Exec exec, int port) {
             }
             """;
 
-    /** An end of the tunnel. The member whose name sorts first has the first one. */
+    /** An end of the tunnel. The member whose name sorts first uses FIRST. */
     enum End {
         FIRST("127.83."),
         SECOND("127.84.");
@@ -101,7 +101,8 @@ record WireGuardDevice(Exec exec, int port) {
         removeAddress(own.other(), call);
         if (!hasAddress(own)) {
             if (exists()) {
-                // A former peer may have had this end. Its route would keep DRBD from binding the address.
+                // Remove any route to a former peer that had this address, because it would keep DRBD from binding the
+                // address.
                 exec.need(call, "ip", "-4", "route", "flush", "table", "local", "dev", name());
             }
             exec.need(call, "ip", "address", "replace", own.address(port) + "/32", "dev", "lo");
@@ -146,8 +147,8 @@ record WireGuardDevice(Exec exec, int port) {
     }
 
     /**
-     * Makes this the only peer. A current session is kept, because DRBD may be connecting through it. Without one, the peer is
-     * configured afresh, which discards its handshake timestamp.
+     * Makes this the only peer. A current session is kept, because DRBD may be connecting through it. Without a
+     * session, the peer is configured afresh, which discards its handshake timestamp.
      *
      * @param local this appliance's mirror address
      */
