@@ -167,7 +167,8 @@ public final class NbdDevices {
         }
         try {
             ask(RECONFIGURE, to(socket, client).number(INDEX, number(device.get())));
-        } catch (GenericNetlink.Refused givenUp) { // For example, after an unmount that did not finish.
+        } catch (GenericNetlink.Refused givenUp) {
+            // The kernel refuses to reconnect the device, for example after an unmount that did not finish.
             disconnect(socket, call);
             return false;
         }

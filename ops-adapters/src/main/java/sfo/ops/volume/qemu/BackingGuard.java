@@ -93,7 +93,7 @@ final class BackingGuard {
         }
     }
 
-    /** Throws unless the backing is the volume's own. A volume that has no identity yet gains one. */
+    /** Throws unless the backing is the volume's own. Records the backing's identity if none is stored yet. */
     void verify(Call call) throws HostException {
         Sync sync = side.needRecord().sync();
         needRecovered();
@@ -107,9 +107,11 @@ final class BackingGuard {
             }
             record(call);
         } else if (open) {
-            needOpenByDaemon(); // The backing was verified before the daemon opened it.
+            // This check is enough, because the backing's identity was verified before the daemon opened it.
+            needOpenByDaemon();
             if (sync == Sync.REPLICATING && recorded().content().isEmpty()) {
-                record(call); // blkid recognizes a new pool only after several transactions.
+                // Record the identity again, because blkid recognizes a new pool only after several transactions.
+                record(call);
             }
         } else {
             BackingIdentity expected = recorded();

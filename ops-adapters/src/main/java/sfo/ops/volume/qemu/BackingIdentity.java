@@ -68,7 +68,7 @@ record BackingIdentity(String device, String content) {
         if (content.isEmpty()) {
             return device.equals(found.device) && (found.content.isEmpty() || (written && !device.isEmpty()));
         }
-        // A file gets a new inode when the data directory is moved.
+        // Accept a different inode, because a file gets a new inode when the data directory is moved.
         return content.equals(found.content)
                 && (device.equals(found.device) || (device.startsWith(INODE) && found.device.startsWith(INODE)));
     }

@@ -152,7 +152,8 @@ final class BackingProtection {
     private void hold(Backing backing, Call call) throws HostException {
         busy = false;
         if (backing.isDevice() && !device.holds(backing.path())) {
-            device.release(call); // The lock may already hold the same disk through another device node.
+            // Release the lock first, because it may already hold the same disk through another device node.
+            device.release(call);
             busy = backing.isUsed();
             if (!busy) {
                 attempt(() -> device.acquire(backing.path(), call));

@@ -118,12 +118,12 @@ final class CoreDaemon {
         raw.put("node-name", NODE);
         raw.put("file", over);
         raw.put("discard", "unmap");
-        // Backings may be larger than the volume, and differ.
+        // Expose only the volume's size. A backing may be larger, and its size may differ between members.
         raw.put("size", inWholeSectors(bytes));
         return raw;
     }
 
-    /** Rounded up, as QEMU requires. */
+    /** Rounds a size up to whole sectors, as QEMU requires. */
     static long inWholeSectors(long bytes) {
         return (bytes + 511) / 512 * 512;
     }
@@ -152,8 +152,8 @@ final class CoreDaemon {
     /** Exports the volume to the front end over a Unix socket. */
     void exportUnix(Path socket, Call call) throws HostException {
         Map<String, Object> at = Map.of("type", "unix", "data", Map.of("path", socket.toString()));
-        // A mirror job puts its filter only below exports that exist when it starts. Writes to the node would bypass
-        // it.
+        // Export the mirror job's filter node if there is one, so that writes cannot bypass the mirror. The job inserts
+        // its filter only below the exports that exist when it starts.
         String top = nodes(call).stream()
                 .filter(node -> node.path("drv").asText().equals("mirror_top"))
                 .map(node -> node.path("node-name").asText())
@@ -225,8 +225,8 @@ final class CoreDaemon {
     /** Connects to the replica's export. After a link failure, requests wait for {@code wait} seconds and then fail. */
     void connectRemote(Target target, long wait, Call call) throws HostException {
         dropRemote(call);
-        // A connection that retries forever outlives its certificate. It needs a replaceable node, because a job's
-        // target cannot be changed.
+        // A connection that retries forever must be replaced when its certificate is renewed. A job's target cannot be
+        // changed, so put the connection in a separate, replaceable node.
         boolean replaceable = wait == FOREVER_SECONDS;
         keys.use(
                 daemon,
@@ -332,8 +332,8 @@ final class CoreDaemon {
     }
 
     /**
-     * The bytes per bit of a bitmap. It grows from 16 TiB on, because clients wait while the daemon merges two bitmaps,
-     * which it does for each batch of a comparison that differs.
+     * The bytes per bit of a bitmap. Volumes of 16 TiB or more get coarser bitmaps, because clients wait while the
+     * daemon merges two bitmaps. A comparison needs one merge for each batch that has differences.
      */
     private static long granularity(long bytes) {
         return Math.max(FINEST_GRANULARITY, Math.min(Mirror.PIECE, Long.highestOneBit(bytes / BITMAP_BITS)));
@@ -356,8 +356,8 @@ final class CoreDaemon {
 
     /**
      * Adds the node {@link #ROUND}, and moves the bitmap's content to it. A backup job puts a copy-before-write filter
-     * above its source, which fails or delays a write whenever the target does. Clients write below this node, so
-     * they do not pass the filter. What they change during the round is in the bitmap again.
+     * above its source, which fails or delays a write whenever the target does. Clients write below this node, so they
+     * do not pass the filter. Their writes during the round are marked in the original bitmap.
      */
     void beginRound(String bitmap, Call call) throws HostException {
         drop(ROUND, call);
@@ -519,8 +519,9 @@ final class CoreDaemon {
     }
 
     /**
-     * Answers the next read, if it comes at once, with an error. QEMU's NBD server drops the connection when a read fails,
-     * but sends a proper error when the preceding check for holes does. Does nothing while a snapshot image is taken.
+     * Fails the next read, if it arrives within the FUSE daemon's retry interval. QEMU's NBD server drops the
+     * connection when a read fails, so the error is injected into the preceding check for holes, which gets a proper
+     * error reply. Does nothing while a snapshot image is taken.
      */
     synchronized void failNextRead(Call call) throws HostException {
         if (isOver(FILTER, call)) {

@@ -76,14 +76,18 @@ final class FrontEnd {
         return daemon.running() || devices.of(socket()).isPresent();
     }
 
-    /** Adopts the size of a core daemon that was restarted. The kernel's client did that when it reconnected. */
+    /**
+     * Makes the FUSE file adopt the volume's new size after a restart of the core daemon. The kernel's NBD client was
+     * already resized when it reconnected.
+     */
     void resize(long bytes, Call call) throws HostException {
         if (!daemon.running()) {
             return;
         }
         try {
             try (InputStream volume = Files.newInputStream(file())) {
-                volume.readNBytes(1); // QEMU reconnects, and learns the new size, only for a request.
+                // Read one byte, because QEMU reconnects and learns the new size only when it has a request.
+                volume.readNBytes(1);
             }
             daemon.execute(call, "block_resize", Map.of("node-name", "volume", "size", bytes));
             while (Files.size(file()) < bytes) { // FUSE caches the size for a second.

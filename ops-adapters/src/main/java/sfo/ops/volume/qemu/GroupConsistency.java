@@ -89,7 +89,8 @@ final class GroupConsistency {
         for (Target other : others) {
             String table = table(group, other.volume());
             cuts.append("add table " + table + "\n");
-            cuts.append("flush table " + table + "\n"); // The link may be blocked already.
+            // Flush the table, because it already has a rule if the link is blocked.
+            cuts.append("flush table " + table + "\n");
             cuts.append("add chain " + table + " out { type filter hook output priority 0; }\n");
             cuts.append("add rule " + table + " out " + (other.host().contains(":") ? "ip6" : "ip") + " daddr "
                     + other.host() + " tcp dport " + other.port() + " drop\n");

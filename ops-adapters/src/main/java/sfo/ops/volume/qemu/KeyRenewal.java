@@ -88,7 +88,8 @@ final class KeyRenewal {
                     && record.target().isPresent()
                     && side.core.reconnectRemote(record.target().get(), call);
             if (renewed) {
-                side.examine(call); // sets the new socket's timeout
+                // The examination sets the new socket's timeout.
+                side.examine(call);
             }
             return renewed;
         }

@@ -74,7 +74,8 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
     }
 
     private void save(Call call) throws HostException, IOException {
-        side.core.dropInstant(call); // A drill's copy ends with the link that it was taken from.
+        // Drop any point-in-time copy of a drill, which is valid only for the link during which it was taken.
+        side.core.dropInstant(call);
         Files.createDirectories(folder);
         Files.createFile(saving(), PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         exec.need(call, "qemu-img", "create", "-q", "-f", "qcow2", saving().toString(), Long.toString(backing.bytes()));
@@ -139,7 +140,8 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
         if (!exists(call)) {
             return;
         }
-        // A primary that returns must compare the disks, because this undoes what it has sent.
+        // Forget the session, so that a returning primary compares the disks. The restore undoes the writes that the
+        // primary has sent.
         side.save(side.needRecord().linked("", Secondary.SOME, Optional.empty()));
         try {
             if (!Files.exists(restoring())) {

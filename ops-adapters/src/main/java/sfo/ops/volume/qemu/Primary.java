@@ -71,7 +71,8 @@ final class Primary {
         }
         side.stalls.reset();
         if (side.core.bytes(call) < volume.bytes()) {
-            // The link broke before the volume had grown. The restart loses the bitmaps, so the copies are compared.
+            // The link broke before the volume had grown, so restart the daemon with the new size. The restart loses
+            // the bitmaps, so the resync compares the copies.
             side.stopResync(call);
             side.jobs.endJobs(call);
             side.save(record.of(volume));
@@ -179,7 +180,8 @@ final class Primary {
             return;
         }
         if (side.vote.isLost()) {
-            // If the volume still has clients, callers first wait for the write hold to be released.
+            // Releasing is safe here: if the volume still has clients, the caller has already waited for the write hold
+            // to be released.
             release(side, record.session(), true, call);
             return;
         }

@@ -176,7 +176,8 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         MirrorRecord record = side.needRecord();
         boolean mirrors = record.sync() == Sync.REPLICATING || record.sync() == Sync.BLOCKED;
         if (record.role() != Role.PRIMARY || !(record.ofThisBoot() || side.coreDaemon.running())) {
-            side.vote.release(); // Safe, because the voters record the replica as outdated before a group resumes.
+            // Releasing the writes is safe, because the voters record the replica as outdated before a group resumes.
+            side.vote.release();
         } else if (!mirrors || !side.coreDaemon.running()) {
             side.vote.awaitRelease();
         }
@@ -250,7 +251,8 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
     private void demote(QemuVolume side, Facts before, Call call) throws HostException {
         if (side.needRecord().role() == Role.PRIMARY) {
             if (!Mounts.of(side.front.disk()).isEmpty()) {
-                side.takeDown(call); // Throws an error that names the mount point.
+                // The volume is still mounted, so this call throws an error that names the mount point.
+                side.takeDown(call);
             }
             side.stopResync(call);
             if (side.coreDaemon.running() && side.needRecord().sync() == Sync.REPLICATING) {

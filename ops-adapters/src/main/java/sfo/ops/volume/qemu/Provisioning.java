@@ -129,7 +129,8 @@ final class Provisioning {
         checkRecoverable(call);
         if (side.record().isEmpty()) {
             if (!mirror.hasDefaultBacking(volume)) {
-                mirror.keepMarker(side).set(); // Whether the agent created the file is no longer known.
+                // Protect the file from deletion, because it is no longer known whether the agent created it.
+                mirror.keepMarker(side).set();
             }
             guard.record(call);
             side.save(MirrorRecord.fresh(side.group, volume).in(Sync.SOLO, RecordStamps.now()));

@@ -51,11 +51,13 @@ final class QemuExistingVolumes implements ExistingVolumes {
         }
         Provisioning.needNoOtherVolume(mirror, side, device);
         if (side.protection.device.holds(device)) {
-            side.protection.device.release(call); // left by an interrupted creation
+            // Release the lock that an interrupted creation has left.
+            side.protection.device.release(call);
         }
-        // The volume's own directory may not exist yet, and a refusal must not leave it behind.
+        // Mount beside the volume's directory, which may not exist yet and must not be left behind after a refusal.
         Path probe = side.folder().resolveSibling(side.folder().getFileName() + "@probe");
-        Mounts.unmount(mirror.exec(), probe, call); // left by an agent that was killed
+        // Remove any mount that a killed agent has left.
+        Mounts.unmount(mirror.exec(), probe, call);
         ExistingData found = new ExistingDisk(mirror.exec(), zfs, fstab, device)
                 .inspect(side.group, claim, resumed.isPresent(), probe, call);
         if (found.pool().isPresent()) {
@@ -65,7 +67,7 @@ final class QemuExistingVolumes implements ExistingVolumes {
         return found;
     }
 
-    /** The volume as an interrupted creation recorded it, if that was on this device. */
+    /** The volume that an interrupted creation on this device has recorded, if any. */
     private Optional<Volume> interrupted(QemuVolume side, Path device, Call call) throws HostException {
         return side.record()
                 .map(MirrorRecord::volume)

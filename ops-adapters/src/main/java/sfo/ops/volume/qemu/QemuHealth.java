@@ -94,7 +94,9 @@ final class QemuHealth implements VolumeHealth {
         }
         side.errors.testReads(disk.path(), volume, System.nanoTime());
         Optional<Fault> media = side.errors.fault(disk.path(), volume);
-        // A repair in place would drop the good replica, or mirror a checker's changes from the bad disk to it.
+        // If the disk has media errors and the replica is up to date, report a failed disk instead of repairing in
+        // place. A repair would drop the good replica, or mirror a file system checker's changes from the bad disk to
+        // it.
         boolean needsRepair = fault.isPresent() || symptom == Symptom.FAILS;
         if (media.isPresent()
                 && needsRepair
@@ -105,9 +107,12 @@ final class QemuHealth implements VolumeHealth {
         return fault.or(() -> media);
     }
 
-    /** Records the failed requests, except those with a visible cause, whose own fault ends with that cause. */
+    /**
+     * Records the failed requests. Skips those that a visible problem explains, because that problem is reported as a
+     * separate fault, which clears when the problem ends.
+     */
     void collectErrors(Call call) throws HostException {
-        // A diagnosis must not miss an error that the mirror's own probe is just recording.
+        // Synchronize with the mirror's own probe, so that a diagnosis cannot miss an error that is being recorded.
         synchronized (side.failedRequests) {
             recordFailedRequests(call);
         }
@@ -136,7 +141,8 @@ final class QemuHealth implements VolumeHealth {
      * Call with the volume locked.
      */
     static void endRepeatedRead(QemuVolume side) throws HostException {
-        // Rearranging the nodes would wait for held writes.
+        // Do nothing while writes are held, because failNextRead rearranges QEMU's nodes and would wait for those
+        // writes.
         if (side.failedRequests.takeDroppedRead()
                 && !side.waitsForReplica()
                 && side.front.daemon.running()
@@ -156,7 +162,7 @@ final class QemuHealth implements VolumeHealth {
                         || side.coreDaemon.pid().stream().allMatch(disk::isOpenIn));
     }
 
-    /** Whether the disk has failed such a request, and has not been proved to work since. */
+    /** Whether the disk has failed a request of this kind, and has not been proved to work since. */
     boolean hasFailed(Failure failure, Call call) throws HostException {
         collectErrors(call);
         return side.errors.has(disk.path(), failure);
@@ -185,13 +191,15 @@ final class QemuHealth implements VolumeHealth {
             suspect = Optional.empty();
         }
         if (record.isPresent() && symptom == Symptom.STUCK) {
-            return hang(symptom); // Applies in any role, because a failed promotion must be reverted too.
+            // Diagnose a stuck volume in any role, because a failed promotion must be reverted too.
+            return hang(symptom);
         }
         if (record.isEmpty() || (symptom != Symptom.UNUSED && record.get().role() != Role.PRIMARY)) {
             return Optional.empty();
         }
         Volume sized = record.get().volume();
-        // The holder of the lock may be restarting a daemon on purpose.
+        // Ignore a stopped daemon while the volume is locked, because the lock's holder may be restarting it on
+        // purpose.
         boolean down = symptom != Symptom.UNUSED
                 && !(side.coreDaemon.running() && side.front.running())
                 && !side.lock.isLocked();
@@ -216,7 +224,8 @@ final class QemuHealth implements VolumeHealth {
         Optional<StorageDaemon> silent = silentDaemon(symptom);
         suspect = silent;
         if (silent.isPresent() && !side.coreDaemon.isBlockedInKernel()) {
-            // A daemon also falls silent while it waits for asynchronous requests to its disk.
+            // Test the disk first, because a daemon also stops responding while it waits for asynchronous disk
+            // requests.
             return testDisk()
                     .or(() -> Optional.of(Fault.Kind.DAEMON.hangs(volume.name(), daemonText("does not respond"))));
         }
@@ -268,7 +277,8 @@ final class QemuHealth implements VolumeHealth {
             side.noteLink();
             silent.get().kill(call);
         }
-        // A restart gives up the replica, which may be the only copy that is left.
+        // Test the disk before the daemon is restarted. A restart disconnects the replica, which may be the only good
+        // copy.
         Optional<Fault> fault = disk.inspect(side.needRecord().volume());
         if (fault.isEmpty()) {
             fault = disk.readAndFlush(volume, SLOW_FLUSH);

@@ -466,10 +466,12 @@ public final class QemuMirror implements Mirror, AutoCloseable {
             Sync before = side.needRecord().sync();
             Secondary.begins(side, claim, target, call);
             if (side.errors.has(backing(group, volume).path(), DiskErrors.Failure.READ)) {
-                older(side, volume).drop(call); // Saving an unreadable block would fail the write that repairs it.
+                // Keep no older copy on a disk with read errors. Saving an unreadable block would fail the write that
+                // repairs it.
+                older(side, volume).drop(call);
                 return;
             }
-            // Diverged writes are already in a split-brain copy.
+            // A SOLO volume needs no older copy, because its diverged writes are already in a split-brain copy.
             older(side, volume)
                     .begin(!List.of(Sync.NEW, Sync.INCONSISTENT, Sync.SOLO).contains(before), call);
         });
@@ -602,7 +604,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return sides.instant();
     }
 
-    /** Starts the core daemon. One that runs is restarted only if the volume has grown and is not in use. */
+    /** Starts the core daemon. A running daemon is restarted only if the volume has grown and is not in use. */
     void startCore(QemuVolume side, Volume volume, Call call) throws HostException {
         if (side.folder().resolve("front.qmp").toString().length() > LONGEST_SOCKET) {
             throw new HostException(

@@ -231,7 +231,8 @@ final class QemuVolume {
             boolean sending = tcp.filter(socket -> socket.sinceSent().compareTo(Timings.PRIMARY_TIMEOUT) < 0)
                     .isPresent();
             if (needRecord().role() == Role.PRIMARY && (sending || stalls.isWaiting())) {
-                return false; // Only a full examination detects a stall.
+                // Force a full examination, because this check cannot detect a stalled replica.
+                return false;
             }
             Optional<Duration> silence = tcp.flatMap(Native.Tcp::silence);
             if (silence.isPresent()) {
@@ -329,12 +330,13 @@ final class QemuVolume {
     private void examineSecondary(MirrorRecord now, boolean connected, Call call) throws HostException {
         boolean block = now.volume().onLinkLoss() == Volume.LinkLoss.BLOCK;
         if (connected && now.sync() == Sync.LOST && block && !now.session().isEmpty()) {
-            save(now.in(
-                    Sync.REPLICATING, Instant.now())); // The primary reconnected, and acknowledged nothing meanwhile.
+            // The primary has reconnected. With the policy BLOCK, it acknowledged no write while the link was down.
+            save(now.in(Sync.REPLICATING, Instant.now()));
         } else if (!connected && now.sync() == Sync.REPLICATING && !mayStillCome(now)) {
             save(now.was(Role.SECONDARY, Sync.LOST, lastAlive(now), now.boot()));
             if (!block) {
-                Secondary.stopExport(this, call); // No late write may arrive through the old export.
+                // Close the export, so that no delayed write can arrive through it.
+                Secondary.stopExport(this, call);
             }
         }
     }
@@ -351,7 +353,8 @@ final class QemuVolume {
             if (connected) {
                 return;
             }
-            stopResync(call); // The resync could wait for the link for days.
+            // Stop the resync, which could otherwise wait days for the link to return.
+            stopResync(call);
         }
         MirrorJobs.Mirroring job = jobs.mirror(call);
         boolean mirrors = now.sync() == Sync.REPLICATING || now.sync() == Sync.BLOCKED;
@@ -362,7 +365,8 @@ final class QemuVolume {
         if (now.sync() == Sync.SYNCING) {
             jobs.pace(job, call);
         }
-        // The job notices a lost link only on its next write, and then waits for a reconnect.
+        // Check the connection too, because the job notices a lost link only on its next write, and then waits for a
+        // reconnect.
         boolean ended = job == MirrorJobs.Mirroring.NONE
                 || (!connected && !block)
                 || (job == MirrorJobs.Mirroring.READY && now.sync() == Sync.SYNCING && hasUncopiedBlocks(now, call));
@@ -371,7 +375,8 @@ final class QemuVolume {
             return;
         }
         if (!mirrors && now.sync() != Sync.SYNCING && !connected && job != MirrorJobs.Mirroring.NONE) {
-            endLink(call); // An agent was stopped between saving the record and ending the job.
+            // End the job left by an agent that was stopped just after it saved the record.
+            endLink(call);
         }
         if (hold.lasts(ended && mirrors && job != MirrorJobs.Mirroring.NONE, System.nanoTime())) {
             return;

@@ -53,7 +53,7 @@ record Reservation(Exec exec, Backing backing, Path marker) {
                                     "--",
                                     backing.path().toString())
                             .ok()) {
-                // Cached pages make unwritten blocks look like data.
+                // Drop the file's cached pages, because they make unwritten blocks look like data.
                 exec.need(call, "dd", "if=" + backing.path(), "iflag=nocache", "count=0", "status=none");
                 Durable.write(marker, new byte[0]);
             } else {

@@ -104,7 +104,8 @@ final class Resync {
                     side.save(side.needRecord().as(Role.PRIMARY, Sync.REPLICATING, Instant.now()));
                 } else {
                     side.jobs.endJobs(call);
-                    dropOlderBitmaps(call); // Everything is copied.
+                    // The full copy below makes the older bitmaps unnecessary.
+                    dropOlderBitmaps(call);
                     side.jobs.startMirror(true, begun.volume().mode(), call);
                 }
             });
@@ -131,7 +132,8 @@ final class Resync {
             copyDirty(false, call);
         }
         if (stopped) {
-            return false; // Nothing would stop a job that starts now.
+            // The resync was stopped. Start no further job, because nothing would cancel it.
+            return false;
         }
         return side.frozen.during(call, () -> {
             for (int round = 0; round < LAST_ROUNDS && !stopped; round++) {
@@ -191,7 +193,8 @@ final class Resync {
             return true;
         } catch (HostException e) {
             if (differences.isSourceUnreadable()) {
-                throw e; // A copy would fail too, after it had overwritten part of the replica.
+                // Do not fall back to a full copy. It would fail too, after overwriting part of the replica.
+                throw e;
             }
             if (!stopped) {
                 LOG.warn("Falling back to a full resync of {}/{}: {}", side.group, side.name, e.getMessage());
@@ -229,8 +232,8 @@ final class Resync {
                 side.save(side.needRecord().in(Sync.SOLO, begun.since()));
                 side.jobs.endJobs(call);
                 side.core.dropRemote(call);
-                // The replica keeps its base and the primary keeps that base's bitmap, so the next attempt sends only
-                // those changes or compares again.
+                // Drop only the failed session's bitmap. The bitmap of the replica's base session stays, so the next
+                // attempt sends only the changes since that session, or compares again.
                 side.core.dropBitmap(QemuVolume.bitmap(begun.session()), call);
             });
         } catch (HostException e) {

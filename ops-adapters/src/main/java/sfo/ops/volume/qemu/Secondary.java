@@ -27,7 +27,10 @@ import sfo.protocol.model.Volume;
 /** The mirror operations on the replica. Call with the {@link QemuVolume} locked. */
 final class Secondary {
     private static final Logger LOG = LoggerFactory.getLogger(Secondary.class);
-    /** The base in an export's name if the replica is empty. */
+    /**
+     * The base of an empty replica. The base is the part of an export's name that says which session the replica's data
+     * is from.
+     */
     private static final String NO_BASE = "-";
     /** The base of a replica that has data from an unknown session. */
     static final String SOME = "?";
@@ -187,9 +190,9 @@ final class Secondary {
     }
 
     /**
-     * Whether the session can continue. With the policy BLOCK, the primary's writes wait for this same export, and none
-     * was acknowledged without it. A primary that did not wait refuses the export; closing the target then ends the
-     * session.
+     * Whether the session can continue. With the policy BLOCK, the primary's writes wait for this same export, so the
+     * replica has missed no acknowledged write. A primary that did not wait refuses the export; closing the target then
+     * ends the session.
      */
     static boolean mayWait(MirrorRecord before, Volume volume, Claim claim) {
         return volume.onLinkLoss() == Volume.LinkLoss.BLOCK
@@ -269,7 +272,9 @@ final class Secondary {
         }
     }
 
-    /** The session that the content is from; {@link #SOME} where that is not certain, "" where there is none. */
+    /**
+     * The session that the replica's data is from; {@link #SOME} if that is uncertain, and "" if the replica is empty.
+     */
     private static String base(QemuVolume side, MirrorRecord before) {
         String session = "";
         if (before.role() == Role.SECONDARY && before.isCertain() && !side.protection.needsComparison()) {

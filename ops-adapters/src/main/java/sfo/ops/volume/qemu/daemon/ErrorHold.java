@@ -125,7 +125,7 @@ public final class ErrorHold {
         try {
             Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
         } catch (NoSuchFileException inAnotherState) {
-            // The transition does not apply.
+            // The hold is in another state, so there is nothing to rename.
         } catch (IOException e) {
             throw new HostException("cannot rename " + from + ": " + e.getMessage(), e);
         }

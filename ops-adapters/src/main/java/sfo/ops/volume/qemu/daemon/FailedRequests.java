@@ -92,7 +92,7 @@ public final class FailedRequests {
         }
         parse(readOutput());
         List<BlockErrorLog.Entry> logged = kernel.read();
-        // A device also fails requests while it is connected or disconnected.
+        // Ignore a device that was just attached or detached, because that also fails requests.
         Optional<Path> steady = client.filter(device -> daemon.equals(connectedTo) && client.equals(lastClient));
         lastClient = client;
         connectedTo = daemon;

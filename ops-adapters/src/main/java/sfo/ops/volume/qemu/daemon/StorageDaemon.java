@@ -117,7 +117,8 @@ public final class StorageDaemon {
                 disconnect();
                 monitor(first);
             } catch (HostException e) {
-                kill(call); // Safe, because nothing uses it yet.
+                // Killing the daemon is safe, because nothing uses it yet.
+                kill(call);
                 String cause = e.getMessage() + "; its log: " + lastWords();
                 if (call.left().isZero()) {
                     throw new HostException(cause, e);

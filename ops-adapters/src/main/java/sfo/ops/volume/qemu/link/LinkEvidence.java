@@ -4,9 +4,9 @@ import java.util.OptionalLong;
 import sfo.protocol.model.Timings;
 
 /**
- * Shows that a primary whose daemon has failed acknowledged no write without its replica. QEMU holds writes for {@link
- * Timings#WRITE_HOLD} after it loses a link, so it cannot have done so if it stopped sooner than that after the link
- * was last seen. Times are monotonic nanoseconds.
+ * Proves that the replica has every write that a primary acknowledged before its daemon failed. QEMU holds writes for
+ * {@link Timings#WRITE_HOLD} after it loses a link. The replica is therefore complete if the primary stopped within
+ * that time after the link was last seen alive. Times are monotonic nanoseconds.
  */
 public final class LinkEvidence {
     private OptionalLong seenAt = OptionalLong.empty();

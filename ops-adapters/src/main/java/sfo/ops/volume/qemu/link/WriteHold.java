@@ -8,8 +8,8 @@ import sfo.ops.api.HostException;
 import sfo.protocol.model.Timings;
 
 /**
- * Prevents the agent from ending QEMU's write hold early after the replica is lost. An automatic failover has that long
- * to stop this appliance without losing a write. Call with the volume locked.
+ * Prevents the agent from ending QEMU's write hold early after the replica is lost. An automatic failover relies on the
+ * hold's duration to stop this appliance without losing a write. Call with the volume locked.
  */
 public final class WriteHold {
     private static final long NANOS = Timings.WRITE_HOLD.toNanos();
