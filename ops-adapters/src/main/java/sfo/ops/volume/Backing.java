@@ -181,7 +181,7 @@ public record Backing(Path path, Volume volume) {
                 && LoopDevices.over(realPath()).stream().anyMatch(LoopDevices::isWritable);
     }
 
-    /** A cheaper {@link #hasWritableLoop} for periodic probes, which may leave a new device to the next probe. */
+    /** A cheaper {@link #hasWritableLoop} for periodic probes. It may miss a new loop device until the next probe. */
     public boolean hadWritableLoop() throws HostException {
         return Files.isRegularFile(path)
                 && LoopDevices.recentlyOver(realPath()).stream().anyMatch(LoopDevices::isWritable);
@@ -216,7 +216,7 @@ public record Backing(Path path, Volume volume) {
                         throw new IOException("unexpected end of file at " + (at + piece.position()) + " bytes");
                     }
                 }
-                // The device may be larger than the volume.
+                // Stop at the end of the volume, because the device may be larger.
                 piece.flip().limit((int) Math.min(piece.limit(), volume.bytes() - at));
                 sums.add(sum(piece));
             }

@@ -4,7 +4,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Volume;
 
-/** A back end's part in a {@link Growth}: everything below the file system. */
+/** The part of a {@link Growth} that a back end implements: growing everything below the file system. */
 public interface DeviceGrowth {
     /** Throws if the backing cannot hold the volume's size. */
     void check(String group, Volume volume, Call call) throws HostException;

@@ -22,7 +22,8 @@ public record DiskContent(String type, String uuid, String label) {
      */
     public static DiskContent read(Exec exec, Path device, Volume volume, Call call) throws HostException {
         if (!Files.isRegularFile(device)) {
-            // Writes by DRBD or by another host bypass the page cache that blkid reads through.
+            // Drop the device's cached pages, which blkid would read. Writes by DRBD or by another host bypass that
+            // cache.
             exec.need(call, "dd", "if=" + device, "iflag=nocache", "count=0", "status=none");
         }
         List<String> argv = new ArrayList<>(List.of("blkid", "--probe", "-o", "export"));

@@ -164,7 +164,7 @@ public final class ExistingDisk {
         if (!found.isEmpty()) {
             throw new HostException(path + " holds " + found + "; expected ext4, xfs, btrfs or a ZFS pool");
         }
-        // blkid recognizes a new pool only after several transactions.
+        // Ask zdb too, because blkid recognizes a new pool only after several transactions.
         if (Exec.find("zdb").isPresent() && PoolLabel.read(zfs, path, call).isPresent()) {
             return FileSystem.ZFS;
         }
@@ -201,7 +201,7 @@ public final class ExistingDisk {
             throw new HostException(pool + " was not exported, so another host may be using it; if none is, import the"
                     + " pool, then run: zpool export " + label.name());
         }
-        // The claim cannot be read without importing the pool, which writes to it.
+        // Judge by the pool's name. Reading its claim would need an import, which writes to the pool.
         if (label.name().contains(".") && !label.name().startsWith(group + ".")) {
             throw new HostException(pool + " may belong to another group, because its name has the form GROUP.VOLUME."
                     + " If no group uses it, import it under a name without a dot, run zfs inherit sfo:claim on it, and"

@@ -16,7 +16,7 @@ record Fstab(Path file) {
     private static final Map<String, String> TAGS =
             Map.of("UUID", "UUID", "LABEL", "LABEL", "PARTUUID", "PART_ENTRY_UUID", "PARTLABEL", "PART_ENTRY_NAME");
 
-    /** The first such entry, as {@code file:line: text}. */
+    /** The first entry that would mount the device, as {@code file:line: text}. */
     Optional<String> entry(Path device, Map<String, String> tags) throws HostException {
         try {
             List<String> lines = new String(Files.readAllBytes(file), StandardCharsets.UTF_8)

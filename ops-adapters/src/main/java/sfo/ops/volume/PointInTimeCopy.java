@@ -23,7 +23,7 @@ public interface PointInTimeCopy {
 
     void take(Call call) throws HostException;
 
-    /** Names the replica's link and state. The copy may break when they change. */
+    /** A text that identifies the replica's current link and state. The copy may break when the text changes. */
     String source() throws HostException;
 
     /** Removes the copy, or what a crash left of it. Its file system must be unmounted. */

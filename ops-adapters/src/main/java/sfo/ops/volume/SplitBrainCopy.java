@@ -153,7 +153,10 @@ public final class SplitBrainCopy {
         }
     }
 
-    /** A file by which the administrator gives up this one copy. A large disk cannot fit on the system disk. */
+    /**
+     * The file that an administrator creates to skip this split-brain copy, for example because the copy of a large
+     * disk would not fit on the system disk.
+     */
     private Path waiver() {
         return folder.resolve(of.volume().name() + ".discard-" + of.claim().tag());
     }

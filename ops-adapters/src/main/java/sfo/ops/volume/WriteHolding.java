@@ -4,7 +4,10 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Volume;
 
-/** The part of a {@link Mirror} that keeps a primary from writing alone. The defaults hold nothing. */
+/**
+ * The part of a {@link Mirror} that keeps a primary from acknowledging writes without its replica. The default methods
+ * hold no writes.
+ */
 public interface WriteHolding {
     /**
      * Sets whether the primary holds writes for ten seconds after losing its replica, instead of continuing standalone
@@ -22,7 +25,7 @@ public interface WriteHolding {
     /**
      * Lets a primary continue without its replica, unless a newer link has replaced {@code link}.
      *
-     * @param discardable whether the writes from now on do not count as diverged
+     * @param discardable whether later writes may be discarded, instead of counting as diverged
      */
     default void releaseWrites(String group, Volume volume, String link, boolean discardable, Call call)
             throws HostException {}

@@ -66,7 +66,8 @@ public final class CertificateAuthority {
     public void expire(String appliance) {
         openssl(appliance, "req -new -key $0.key -subj /CN=$0 -out $0.csr");
         openssl(appliance, "x509 -req -days 0 -in $0.csr -out $0.crt -CA ca.crt -CAkey ca.key -CAcreateserial");
-        // OpenSSL 3.4 and later refuse a negative validity. This one includes the current second.
+        // Wait for the certificate to expire. It is valid for the current second, because OpenSSL 3.4 and later refuse
+        // a negative validity.
         Instant expired = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusMillis(1_100);
         until(() -> Instant.now().isAfter(expired));
     }

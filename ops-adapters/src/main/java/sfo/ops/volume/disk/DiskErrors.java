@@ -23,9 +23,9 @@ import sfo.protocol.model.Fault;
 import sfo.protocol.model.Volume;
 
 /**
- * Remembers that the disk of a mirrored volume has failed requests, until there is proof that it works: a resync for
- * writes, and a read of the whole volume for reads. An administrator may also delete the file. Times are monotonic
- * nanoseconds.
+ * Remembers that the disk of a mirrored volume has failed requests, until the disk is proved to work. A resync clears
+ * write errors, and a read of the whole volume clears read errors. An administrator can also clear them by deleting the
+ * file in which they are stored. Times are monotonic nanoseconds.
  */
 public final class DiskErrors {
     private static final Logger LOG = LoggerFactory.getLogger(DiskErrors.class);
@@ -107,7 +107,8 @@ public final class DiskErrors {
         try {
             Exec.Output output = dd(disk, from, count, "direct");
             if (output.err().contains("Invalid argument")) {
-                output = dd(disk, from, count, "nocache"); // Its file system has no direct I/O.
+                // Retry without direct I/O, which the backing's file system does not support.
+                output = dd(disk, from, count, "nocache");
             }
             if (output.ok()) {
                 onRead(disk, count, size);

@@ -9,7 +9,7 @@ import sfo.ops.api.HostException;
 
 /** How long the kernel's drivers try to recover a stalled disk before they fail its requests. */
 public final class DriverRecovery {
-    /** SCSI and NVMe repeat a request five times by default. */
+    /** The first attempt, plus the five retries that SCSI and NVMe make by default. */
     private static final int ATTEMPTS = 6;
 
     private static final long NVME_DEFAULT_MILLIS = 30_000;
@@ -23,7 +23,7 @@ public final class DriverRecovery {
     private DriverRecovery() {}
 
     /**
-     * The longest time of any disk below the device.
+     * The longest recovery time of any disk below the device.
      *
      * @param device its sysfs directory
      */

@@ -72,7 +72,7 @@ public final class ErrorCounters implements VolumeHealth {
         try {
             return disks(counted, exec.need(Call.within(LIMIT), query, ""));
         } catch (HostException e) {
-            // The volume's mirror state reports a missing tool, pool or file system.
+            // Keep the last result. The volume's mirror state already reports a missing tool, pool or file system.
             LOG.debug("Cannot read the error counters of volume {}: {}", volume, e.getMessage());
             return failing.result();
         }

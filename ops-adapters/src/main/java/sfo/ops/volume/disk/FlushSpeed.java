@@ -44,8 +44,9 @@ public final class FlushSpeed {
     }
 
     /**
-     * Whether a device in sysfs passes its flushes to a disk that reports a rotation rate. The attribute {@code rotational}
-     * is not enough, because virtual disks and RAID controllers set it too. A mix with other disks may be a cache.
+     * Whether a device in sysfs passes its flushes to a disk that reports a rotation rate. The attribute
+     * {@code rotational} is not enough, because virtual disks and RAID controllers set it too. A device that mixes
+     * rotating and other disks does not count, because the other disks may be a cache.
      */
     static boolean waitsForPlatter(Path device) {
         Path whole = Files.exists(device.resolve("partition")) ? device.resolve("..") : device;

@@ -136,7 +136,8 @@ public final class BtrfsVolume implements SnapshotVolume {
                 names.add(String.valueOf(Path.of(matcher.group(1)).getFileName()));
             }
         }
-        // btrfs lists the whole file system. That list must suffice if the SSH key is not allowed to run ls.
+        // btrfs lists the whole file system, so keep only the names in the destination directory. If the SSH key is not
+        // allowed to run ls, use the unfiltered list.
         Exec.Output directory = exec.run(call, command(to, "ls", "-1", to.text() + "/"), "");
         if (directory.ok()) {
             names.retainAll(directory.out().lines().toList());

@@ -38,9 +38,10 @@ public final class ClaimFile {
     private static final int SECTOR = 512;
 
     /**
-     * The file's content. A damaged file must not be read as the lowest generation.
+     * The file's content. The generation is required, so that a damaged file is not read as generation 0.
      *
-     * @param handle identifies the file that the claim was written to. In any other file, the claim is a restored copy
+     * @param handle identifies the file that the claim was written to. If the handle does not match, the file is a
+     *     restored copy
      */
     record Stored(
             @JsonProperty(required = true) long generation,
@@ -107,7 +108,8 @@ public final class ClaimFile {
             Optional<String> handle = handle(point);
             boolean written = tryWrite(folder.resolve(FILE), claim, handle);
             if (!handle(point).equals(handle)) {
-                written = tryWrite(folder.resolve(FILE), claim, handle(point)); // The file is new.
+                // The first write created a new file. Write again to store that file's handle.
+                written = tryWrite(folder.resolve(FILE), claim, handle(point));
             }
             Optional<Path> earlier = secondName(point).map(folder::resolve);
             if (!written) {
@@ -130,8 +132,8 @@ public final class ClaimFile {
     private static boolean tryWrite(Path file, Claim claim, Optional<String> handle) throws IOException {
         try {
             if (Files.exists(file) && Files.size(file) == SECTOR) {
-                // SYNC covers a kill between the write and the flush: the next agent would see the claim and not flush
-                // it.
+                // Open with SYNC in case the agent is killed between the write and the flush. The next agent would see
+                // the claim and not flush it.
                 try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.SYNC)) {
                     Channels.newOutputStream(channel).write(sector(claim, handle));
                     channel.force(true);

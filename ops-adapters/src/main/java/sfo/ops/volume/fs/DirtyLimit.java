@@ -34,7 +34,7 @@ final class DirtyLimit {
 
     private static final Logger LOG = LoggerFactory.getLogger(DirtyLimit.class);
 
-    /** The smallest page size. With larger pages, the limit is larger in proportion before Linux 6.2. */
+    /** The smallest page size. Before Linux 6.2, a host with larger pages gets a proportionally larger limit. */
     private static final long PAGE_BYTES = 4096;
 
     private final Path sysfs;

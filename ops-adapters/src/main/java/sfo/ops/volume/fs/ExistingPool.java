@@ -40,7 +40,8 @@ public final class ExistingPool {
         PoolLabel label = PoolLabel.read(zfs, disk, call)
                 .orElseThrow(() -> new HostException("zdb -l found no ZFS pool on " + disk));
         if (imported(label, call).filter(pool -> !isPrivate(pool)).isPresent()) {
-            return List.of(); // An interrupted creation has prepared the pool and imported it for serving.
+            // Nothing to do: an interrupted creation has already prepared the pool and imported it for serving.
+            return List.of();
         }
         release(label, call);
         // Keep the pool's name if possible, so that the pool is unchanged if the checks below reject it.

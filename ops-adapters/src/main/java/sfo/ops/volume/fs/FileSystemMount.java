@@ -94,7 +94,8 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
         refuseMereFolder(disk);
         Optional<Mounts.Mount> mount = Mounts.at(point);
         if (mount.isPresent() && (isDeadOf(mount.get(), disk) || isBroken(mount.get(), disk))) {
-            unmount(point, call); // Left by a dead front daemon or an I/O error.
+            // Remove the broken mount that a dead FUSE daemon or an I/O error has left.
+            unmount(point, call);
             mount = Optional.empty();
         }
         if (mount.isPresent() && !isOf(mount.get(), disk)) {
@@ -171,7 +172,8 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
     @Override
     public void revert(MountedVolume resource, Facts before, Call call) throws HostException {
         if (before.get("mounted").equals("yes") && !before.get("served").equals("yes")) {
-            return; // It was mounted before the step, so leave it mounted.
+            // The volume was mounted before the step, so leave it mounted.
+            return;
         }
         Path point = Path.of(resource.mountPoint());
         Path disk = disk(resource);
@@ -183,12 +185,13 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
             }
             unmount(point, call);
         }
-        Mounts.awaitFree(exec, disk, call); // Also needed if an earlier revert failed after the unmount.
+        // Wait even if nothing was mounted, because an earlier revert may have failed after its unmount.
+        Mounts.awaitFree(exec, disk, call);
         CreatedDirectories.remove(point, before.get("folder"));
     }
 
     /**
-     * Whether the mount is a loop device over a dead front daemon's file, whose path the kernel can no longer report.
+     * Whether the mount is a loop device over a dead FUSE daemon's file, whose path the kernel can no longer report.
      */
     private static boolean isDeadOf(Mounts.Mount mount, Path disk) {
         String file = mount.file().orElse("");

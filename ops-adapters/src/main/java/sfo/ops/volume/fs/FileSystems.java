@@ -68,14 +68,15 @@ public final class FileSystems {
     /** @param zeroed whether the disk reads as zeros, so that ext4 need not write 1.6% of it in the background */
     public static void make(Exec exec, Path disk, Volume.FileSystem type, Path point, boolean zeroed, Call call)
             throws HostException {
-        Mounts.unmount(exec, point, call); // Left by an interrupted format.
+        // Remove any mount that an interrupted format has left.
+        Mounts.unmount(exec, point, call);
         needEmpty(exec, disk, call);
         List<String> argv = new ArrayList<>(
                 switch (type) {
                     case EXT4 -> List.of("mkfs.ext4", "-q", "-E", ext4Options(exec, zeroed, call));
                     case XFS -> List.of("mkfs.xfs", "-q", "-K");
-                    // Before btrfs-progs 6.7, the default is the page size, which a peer with smaller pages cannot
-                    // mount.
+                    // Set the sector size. Before btrfs-progs 6.7 it defaults to the page size, and a peer with smaller
+                    // pages could not mount the file system.
                     case BTRFS -> List.of("mkfs.btrfs", "-q", "-K", "--sectorsize", "4096");
                     case ZFS -> throw new IllegalArgumentException("a ZFS pool is not created with mkfs");
                 });

@@ -15,8 +15,8 @@ import sfo.protocol.model.Volume;
  */
 record LogReplay(Exec exec, Volume volume, String disk, Path point) {
     /**
-     * The messages of mount for EUCLEAN, EBADMSG, EIO and EINVAL. It also fails for lack of memory, a module or a loop
-     * device.
+     * The error messages of mount that indicate damage: EUCLEAN, EBADMSG, EIO and EINVAL. Other failures, such as a
+     * lack of memory, a module or a loop device, do not match.
      */
     private static final Pattern DAMAGE = Pattern.compile(
             "Structure needs cleaning|Bad message|can't read superblock|Input/output error|bad superblock");
@@ -27,9 +27,9 @@ record LogReplay(Exec exec, Volume volume, String disk, Path point) {
     }
 
     /**
-     * Returns the error of mount if damage may have left changes in the log.
+     * Replays the log. Returns mount's error message if damage may have prevented the replay.
      *
-     * @throws HostException if the mount fails for another reason, so that the log may be sound
+     * @throws HostException if the mount fails for another reason, in which case the log may be intact
      */
     Optional<String> run(Call call) throws HostException {
         if (!mayBeDirty(call)) {

@@ -117,7 +117,7 @@ public final class Mounts {
         }
     }
 
-    /** Mounts the file, device or folder; never with direct I/O on the loop device: over FUSE, it loses writes. */
+    /** Mounts the file, device or directory. A loop device never uses direct I/O, which loses writes over FUSE. */
     static void mount(Exec exec, Path disk, Volume.FileSystem type, Path point, Call call) throws HostException {
         mount(exec, disk, type, false, point, call);
     }
@@ -126,7 +126,7 @@ public final class Mounts {
     static void mount(Exec exec, Path disk, Volume.FileSystem type, boolean copy, Path point, Call call)
             throws HostException {
         if (Files.isDirectory(disk)) {
-            // A subvolume or dataset. With noatime, reads do not change it.
+            // Bind-mount a subvolume or dataset. Use noatime so that reads do not change it.
             exec.need(call, "mount", "--bind", "-o", "noatime", disk.toString(), point.toString());
         } else {
             String options = "noatime" + (copy && type == Volume.FileSystem.XFS ? ",nouuid" : "");
@@ -248,7 +248,8 @@ public final class Mounts {
             return loopFile(source);
         }
         try {
-            return Optional.of(Path.of(source).toRealPath().toString()); // Device-mapper names are links.
+            // Resolve the path, because device-mapper names are symbolic links.
+            return Optional.of(Path.of(source).toRealPath().toString());
         } catch (IOException gone) {
             return Optional.of(source);
         }

@@ -131,7 +131,8 @@ public final class PoolImport implements Adapter<ImportedPool> {
                         + "; expected pool " + name + ", which is created with the volume (sfo cdp create)"));
         Optional<Zfs.Pool> ours = ours(pools, Optional.of(guid), resource);
         if (ours.isPresent() && !isPlaced(ours.get(), resource)) {
-            zfs.export(ours.get().name(), point, call); // It was imported under another name or root.
+            // The pool is imported under another name or root. Export it so that it can be imported correctly.
+            zfs.export(ours.get().name(), point, call);
             ours = Optional.empty();
         }
         boolean imports = ours.isEmpty();
@@ -235,7 +236,8 @@ public final class PoolImport implements Adapter<ImportedPool> {
     @Override
     public void revert(ImportedPool resource, Facts before, Call call) throws HostException {
         if (before.get("mounted").equals("yes") && !before.get("served").equals("yes")) {
-            return; // It was imported before the step, so leave it imported.
+            // The pool was imported before the step, so leave it imported.
+            return;
         }
         Path point = Path.of(resource.mountPoint());
         Optional<Zfs.Pool> ours = ours(zfs.pools(call), guid(resource, call), resource);

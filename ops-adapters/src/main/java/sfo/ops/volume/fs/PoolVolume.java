@@ -152,7 +152,7 @@ public final class PoolVolume implements SnapshotVolume {
                 String into = to.text() + dataset.substring(root.length());
                 zfs.send(snapshot, from, there, into, call);
                 if (dataset.equals(root) && from.isEmpty()) {
-                    // A change at the destination would make the next incremental receive fail.
+                    // Make the copy read-only, because a change to it would make the next incremental receive fail.
                     there.set("readonly", "on", into, call);
                 }
             }

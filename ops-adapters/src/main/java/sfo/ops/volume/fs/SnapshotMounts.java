@@ -41,7 +41,10 @@ public final class SnapshotMounts {
         this.zfs = zfs;
     }
 
-    /** The place of a view, beside its volume. Such a mount does not count as a user of the volume. */
+    /**
+     * The mount point of a snapshot view, beside the volume's mount point. A view does not count as a user of the
+     * volume.
+     */
     public static Path point(Path volume, String name) {
         return Path.of(volume + "@" + name);
     }
@@ -130,7 +133,8 @@ public final class SnapshotMounts {
                 List<String> command = new ArrayList<>(List.of("zfs", "clone", "-o", "mountpoint=" + place));
                 Stream.of("readonly=on", "canmount=noauto", "setuid=off", "devices=off")
                         .forEach(option -> command.addAll(List.of("-o", option)));
-                // A clone inherits from the pool, whose settings may hide the ACLs and streams.
+                // Copy these properties from the dataset. The clone would otherwise inherit the pool's settings, which
+                // may hide ACLs and streams.
                 for (String property : List.of("acltype", "xattr")) {
                     zfs.ifKnown(property, part.getValue(), call)
                             .ifPresent(value -> command.addAll(List.of("-o", property + "=" + value)));
@@ -205,7 +209,8 @@ public final class SnapshotMounts {
                 .sorted(Comparator.reverseOrder())
                 .toList();
         for (Path point : points) {
-            // The view of the live files shares its file system with the volume's other users. Only the agent uses it.
+            // Skip the view of the live files. Only the agent uses it, and it shares its file system with the volume's
+            // other users.
             if (!point.startsWith(point(real, LIVE))) {
                 BusyMounts.evict(exec, point, call);
             }

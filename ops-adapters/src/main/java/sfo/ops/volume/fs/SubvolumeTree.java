@@ -94,7 +94,7 @@ public record SubvolumeTree(Exec exec, Path root) {
 
     /** Deletes a snapshot with the snapshots nested in it. */
     public void delete(Call call) throws HostException {
-        // For a plain directory, btrfs would list the descendants of the subvolume around it.
+        // Refuse a plain directory, for which btrfs would list the descendants of the enclosing subvolume.
         if (!exec.need(call, "stat", "--printf=%i", root.toString()).equals(ROOT.toString())) {
             throw new HostException("cannot delete snapshot " + root + ": it is not a subvolume");
         }

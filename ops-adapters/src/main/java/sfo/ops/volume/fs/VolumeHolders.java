@@ -25,7 +25,7 @@ import sfo.ops.volume.fs.MountTree.Entry;
  */
 record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops, List<Path> swapFiles) {
 
-    /** @param ignored processes that do not count, and whose mount namespaces do not either */
+    /** @param ignored selects the processes to ignore, together with their mount namespaces */
     static VolumeHolders of(Exec exec, Path point, Predicate<Path> ignored, Call call) throws HostException {
         List<Path> processes =
                 list("/proc", "[0-9]*").stream().filter(ignored.negate()).toList();

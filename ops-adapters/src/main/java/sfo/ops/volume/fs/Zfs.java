@@ -234,7 +234,7 @@ public final class Zfs {
         Path node = deviceFolder(pool).resolve("disk");
         Path known = Files.exists(node) ? node : disk;
         need(call, "zpool", "online", "-e", pool, known.toString());
-        // zfs-fuse reports success, but reads the size of a device only at an import.
+        // Verify the size in the label. zfs-fuse reports success, but reads the size of a device only at an import.
         Matcher size =
                 DEVICE_SIZE.matcher(run(call, "zdb", "-l", disk.toString()).out());
         if (!size.find() || Long.parseLong(size.group(1)) < bytes - LABELS) {

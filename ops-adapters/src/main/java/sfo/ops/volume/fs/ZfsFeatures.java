@@ -85,7 +85,8 @@ public record ZfsFeatures(Zfs zfs) {
         boolean chosen = false;
         for (String[] row : zfs.table(2, call, "zpool", "get", "-H", "-o", "property,value", "all", pool)) {
             if (row[0].equals("compatibility")) {
-                // Naming an older feature set does not disable features that are already enabled.
+                // An older feature set does not count as a choice, because it does not disable features that are
+                // already enabled.
                 chosen = !row[1].matches("off|-|legacy|.*openzfs-2\\.[01]\\b.*");
             } else if (row[0].startsWith(FEATURE) && !row[1].equals("disabled")) {
                 newer.add(row[0].substring(FEATURE.length()));

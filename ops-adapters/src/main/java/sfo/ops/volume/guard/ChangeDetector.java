@@ -129,7 +129,8 @@ public final class ChangeDetector {
         watcher.stop();
         try {
             Durable.delete(stampFile);
-            Files.deleteIfExists(Path.of(stampFile + ".tmp")); // left by a watcher that was killed
+            // A watcher that was killed may have left this temporary file.
+            Files.deleteIfExists(Path.of(stampFile + ".tmp"));
         } catch (IOException e) {
             throw new HostException("cannot remove " + stampFile + ": " + e.getMessage(), e);
         }

@@ -52,7 +52,8 @@ record Stamp(String boot, boolean device, String id, long bytes, long writes, St
         if (writes == last.writes) {
             return Trust.UNCHANGED;
         }
-        // Copying or extending a file sets its modification time too.
+        // Copying or extending a file also sets its modification time, so a new inode or a larger size does not prove a
+        // change.
         return id.equals(last.id) && bytes <= last.bytes ? Trust.CHANGED : Trust.UNVERIFIED;
     }
 

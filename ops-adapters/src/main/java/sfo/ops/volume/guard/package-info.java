@@ -1,4 +1,7 @@
-/** Keeps other programs away from a backing, and detects the changes that they make nevertheless. Knows no back end. */
+/**
+ * Keeps other programs away from a backing, and detects the changes that they make nevertheless. Depends on no back
+ * end.
+ */
 @NullMarked
 package sfo.ops.volume.guard;
 

@@ -199,7 +199,8 @@ final class Reservations {
         } catch (HostException e) {
             if (has.isEmpty()) {
                 try {
-                    release(device, key, call); // A leftover registration would allow writes.
+                    // Release the key, because a leftover registration would allow writes.
+                    release(device, key, call);
                 } catch (HostException left) {
                     e.addSuppressed(left);
                 }

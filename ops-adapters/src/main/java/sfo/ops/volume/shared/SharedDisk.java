@@ -87,8 +87,8 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     }
 
     /**
-     * Whether the volume must have a file system by now, as it must if a standby or an earlier boot has seen it. A
-     * volume that is being created has none yet.
+     * Whether the volume must already have a file system. That is the case on a standby, and for a volume that was used
+     * in an earlier boot. A volume that is being created has no file system yet.
      */
     private static boolean isFormatted(MirrorRecord record) {
         return record.role() == Role.SECONDARY || (record.sync() != Sync.NEW && !record.ofThisBoot());
@@ -154,7 +154,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             }
             Facts primary =
                     Facts.of("role", "primary", "claim", Json.text(record.get().claim()));
-            // The disk may already be reserved with the new key before the record says so.
+            // Accept both keys, because the disk is reserved with the new key before the record is updated.
             return takenFrom(record.get(), List.of(key(record.get()), key(resource)), call)
                     .map(taken -> primary.with("taken", taken))
                     .orElse(primary);
@@ -211,7 +211,8 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                 }
                 save(file, again);
             } else {
-                // After a reboot the path may name another disk, which the host is free to use.
+                // Wait only for the volume's own disk. After a reboot the path may name another disk, which the host is
+                // free to use.
                 if (record.get().ofThisBoot() || wrongDisk(record.get(), call).isEmpty()) {
                     awaitFree(resource.volume(), call);
                 }
@@ -409,7 +410,8 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     /** Verifies the disk, and returns the record with the link name to announce. */
     private MirrorRecord identified(MirrorRecord record, Call call) throws HostException {
         SharedDiskIdentity identity = identity(record.group(), record.volume());
-        // A served disk was verified at its promotion. A new standby waits to learn which disk is the right one.
+        // Skip the check on a primary, whose disk was verified at its promotion, and on a new standby, which has not
+        // yet learned the disk's identity.
         boolean skip = identity.isRecorded() ? isPrimary(record) : record.sync() == Sync.NEW;
         if (!skip && Files.exists(device(record.volume()))) {
             identity.require(isFormatted(record), call);
@@ -463,7 +465,8 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                 identity(group, volume).forget();
                 save(file, MirrorRecord.fresh(group, volume));
             } else {
-                save(file, file.need().of(volume)); // an earlier attempt may have named another path
+                // Update the record, because an earlier attempt may have named another path.
+                save(file, file.need().of(volume));
             }
         }
     }

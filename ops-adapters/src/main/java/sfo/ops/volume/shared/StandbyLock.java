@@ -22,8 +22,8 @@ final class StandbyLock {
     /** Locks the disk. Call only for a disk that is identified as the volume's. Returns why it could not be locked. */
     Optional<String> acquire(Volume volume, Call call) {
         Path device = SharedDisk.device(volume);
-        // A standby has no session to a LUN. Members that share a loop device share a kernel, which locks it for the
-        // mount.
+        // A LUN needs no lock, because a standby has no iSCSI session. Nor does a loop device: members that share one
+        // also share a kernel, which locks the device while it is mounted.
         boolean needed = !volume.isLun()
                 && !Files.isRegularFile(device)
                 && BlockStat.directory(device)

@@ -147,7 +147,8 @@ final class SnapshotLink implements AutoCloseable {
             try {
                 into.input().write(piece);
             } catch (IOException ended) {
-                into.end(Call.within(SnapshotReceiver.COMMAND)); // Throws the command's own error.
+                // If the command has failed, this call throws the command's own error.
+                into.end(Call.within(SnapshotReceiver.COMMAND));
                 throw ended;
             }
             movedAt = System.nanoTime();

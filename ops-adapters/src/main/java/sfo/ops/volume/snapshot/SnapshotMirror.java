@@ -238,8 +238,8 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         synchronized (side) {
             Optional<MirrorRecord> record = side.file.record();
             SnapshotStore here = of(group, volume);
-            // A creation that another member refused can be retried, possibly with another backing, or after foreign
-            // storage has appeared at this one.
+            // This may be the retry of a creation that another member refused. The retry may name another backing, or
+            // foreign storage may have appeared at the same backing.
             Optional<MirrorRecord> refused = record.filter(SnapshotReplica::isNew);
             Optional<Volume> elsewhere = refused.map(MirrorRecord::volume)
                     .filter(was -> !was.common().equals(volume.common()));

@@ -88,8 +88,8 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
     }
 
     /**
-     * Reopens a primary. Missing data is an error, and is not replaced by the last snapshot, unless the revert of a
-     * replica's promotion was interrupted.
+     * Reopens a primary. Throws if its data is missing, instead of falling back to the last snapshot. The exception is
+     * a newly promoted replica, whose writable copy an interrupted rollback may have removed.
      */
     private static void goOn(SnapshotStore volume, MirrorRecord record, Call call) throws HostException {
         boolean undone =
@@ -107,12 +107,14 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
     private static void make(SnapshotStore volume, MirrorRecord record, Call call) throws HostException {
         volume.endLeave(record.claim().tag(), call);
         if (record.role() == Role.SECONDARY) {
-            volume.leave(record.claim().tag(), call); // Left by an interrupted promotion.
+            // Remove any writable copy that an interrupted promotion has left.
+            volume.leave(record.claim().tag(), call);
             volume.removeUnfinished(call);
         }
         if (SnapshotReplica.isNew(record)) {
             if (volume.isTaken(call)) {
-                volume.prepare(call); // Throws, and describes the foreign storage.
+                // The location is taken, so this call throws an error that describes the foreign storage.
+                volume.prepare(call);
             }
         } else if (!volume.exists(call) && volume.last(call).isEmpty()) {
             throw new HostException(

@@ -75,7 +75,7 @@ final class SnapshotReplica {
     /** Records that the replica has all writes up to {@code when}. */
     void equal(Role role, Instant when) throws HostException {
         MirrorRecord record = file.need();
-        // An earlier time means that the clock was set back.
+        // Also save the record if the time is earlier than the recorded time, which means that the clock was set back.
         if (record.sync() != Sync.REPLICATING || when.isBefore(record.since())) {
             file.save(record.as(role, Sync.REPLICATING, when));
         }
@@ -93,7 +93,8 @@ final class SnapshotReplica {
         try {
             SnapshotStore.Seen seen = volume.look(call);
             missing = seen.missing();
-            // Check for foreign storage only while not replicating. Otherwise the sender and the receiver do.
+            // Check for foreign storage only while not replicating. During replication, the sender and the receiver
+            // check for it.
             if (missing.isEmpty() && !isPrimary(record) && record.sync() != Sync.REPLICATING && volume.isTaken(call)) {
                 missing = volume.foreign().text() + ". " + volume.foreign().mend();
             }
@@ -105,7 +106,8 @@ final class SnapshotReplica {
         }
         boolean ended = record.role() == Role.PRIMARY && !record.ofThisBoot();
         if (ended) {
-            // Writes after the last snapshot are set aside automatically, unless the primary was standalone.
+            // Report LOST if the primary was replicating, so that its writes after the last snapshot are set aside
+            // automatically. A standalone primary stays SOLO.
             Sync sync = record.sync() == Sync.REPLICATING ? Sync.LOST : Sync.SOLO;
             return upTo(record).state(Role.IDLE, sync, 0, join("was primary when it stopped", aside));
         }

@@ -21,8 +21,8 @@ import sfo.protocol.model.Reason;
 
 /**
  * The local storage of a volume that is replicated by snapshots. It is writable only while this appliance is, or last
- * was, the primary. A snapshot has the same name on both appliances if and only if both have all of it; until then its
- * name ends with {@code .unfinished}. Later snapshots have higher numbers.
+ * was, the primary. A snapshot's name ends with {@code .unfinished} until both appliances have all of it, and is then
+ * the same on both. Later snapshots have higher numbers.
  */
 abstract class SnapshotStore {
     static final String UNFINISHED = SubvolumeTree.UNFINISHED;

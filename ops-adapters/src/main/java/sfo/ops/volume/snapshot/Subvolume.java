@@ -156,7 +156,10 @@ final class Subvolume extends SnapshotStore {
         }
     }
 
-    /** Without a matching record, as after an upgrade or an interrupted promotion, the volume's snapshots prove ownership. */
+    /**
+     * Compares the subvolume's UUID with the recorded one. If they do not match, as after an upgrade or an interrupted
+     * promotion, the volume's snapshots can still prove ownership.
+     */
     @Override
     boolean isTaken(Call call) throws HostException {
         if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
@@ -285,7 +288,8 @@ final class Subvolume extends SnapshotStore {
 
     @Override
     boolean isAsIn(String snapshot, Call call) throws HostException {
-        btrfs(call, "filesystem", "sync", folder.toString()); // Updates the generation.
+        // Sync first, so that the subvolume's generation number is current.
+        btrfs(call, "filesystem", "sync", folder.toString());
         String now = btrfs(call, "subvolume", "show", path.toString());
         String then = btrfs(call, "subvolume", "show", folder.resolve(snapshot).toString());
         // Newer kernels do not advance the generation of an unchanged subvolume when a snapshot is taken.

@@ -93,7 +93,7 @@ final class SubvolumeVersions implements Versions {
         }
     }
 
-    /** Newest first, so that each differs little from the one before. */
+    /** Returns the versions newest first, so that each differs little from the one sent before it. */
     @Override
     public List<String> sendable(String common, Optional<String> next, Call call) throws HostException {
         return newestFirst(live);
@@ -130,7 +130,8 @@ final class SubvolumeVersions implements Versions {
     public void receive(String version, SnapshotStore.Source stream, Call call) throws IOException, HostException {
         makeDirectory(stored);
         makeDirectory(incoming);
-        ProgressWatch transfer = call.watch(); // The link has its own timeout.
+        // The transfer does not count against the call's deadline, because the link has its own timeout.
+        ProgressWatch transfer = call.watch();
         try (Streaming receive = exec.stream(List.of("btrfs", "receive", "-q", incoming.toString()))) {
             stream.into(receive);
             transfer.onProgress();
@@ -227,7 +228,7 @@ final class SubvolumeVersions implements Versions {
         stopRestoring();
         for (String version : list(live)) {
             Path snapshot = live.resolve(version);
-            // A copy would lack the snapshots of nested subvolumes.
+            // Skip a version that has nested subvolumes, because moving copies it, and the copy would lack them.
             if (SnapServices.took(volume, version)
                     && isSubvolume(snapshot)
                     && new SubvolumeTree(exec, snapshot).children(call).isEmpty()) {

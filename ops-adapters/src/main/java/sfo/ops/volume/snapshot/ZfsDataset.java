@@ -99,7 +99,8 @@ final class ZfsDataset extends SnapshotStore {
                             : "the volume's pool is not imported; run: zpool import " + pool());
         } catch (HostException e) {
             if (call.left().isZero()) {
-                throw e; // A slow or busy ZFS does not mean that the dataset is missing.
+                // Rethrow a timeout, because a slow or busy ZFS does not mean that the dataset is missing.
+                throw e;
             }
             return Seen.nothing("cannot query the volume's pool: " + e.getMessage());
         }
@@ -146,7 +147,8 @@ final class ZfsDataset extends SnapshotStore {
         all.put("canmount", "noauto");
         all.put("readonly", "on");
         all.put("mountpoint", point.toString());
-        all.put("com.sun:auto-snapshot", "false"); // Another tool's snapshot would delay a transfer.
+        // Opt out of other tools' automatic snapshots, which would delay a transfer.
+        all.put("com.sun:auto-snapshot", "false");
         all.put(OWNER, owner);
         all.put(WRITTEN, "no");
         List<String> options = new ArrayList<>();
@@ -204,8 +206,8 @@ final class ZfsDataset extends SnapshotStore {
             versions().discardInterrupted(call);
             Optional<String> last = last(call);
             if (last.isPresent() && isNewest(last.get(), call)) {
-                zfs.needFree(
-                        call, "zfs", "rollback", at(last.get())); // Also discards the data of an interrupted transfer.
+                // The rollback also discards the data of an interrupted transfer.
+                zfs.needFree(call, "zfs", "rollback", at(last.get()));
             }
             zfs.set(WRITTEN, "yes", dataset, call);
         }
@@ -237,7 +239,8 @@ final class ZfsDataset extends SnapshotStore {
     private void mount(Call call) throws HostException {
         Optional<Mounts.Mount> there = Mounts.at(point);
         if (isMounted() && (!isSeen() || there.orElseThrow().readOnly())) {
-            unmount(call); // A stale or read-only mount.
+            // Replace a stale or read-only mount.
+            unmount(call);
             there = Mounts.at(point);
         }
         if (there.isEmpty()) {
@@ -271,7 +274,8 @@ final class ZfsDataset extends SnapshotStore {
     @Override
     boolean isAsIn(String snapshot, Call call) throws HostException {
         if (!isNewest(snapshot, call)) {
-            return false; // A rollback would destroy another tool's later snapshot.
+            // Report a change, because a rollback would destroy another tool's later snapshot.
+            return false;
         }
         String now = take(List.of(), call);
         try {
@@ -323,7 +327,8 @@ final class ZfsDataset extends SnapshotStore {
                     zfs.table(2, call, "zfs", "get", "-H", "-s", "local", "-o", "property,value", "all", kept)) {
                 own.put(f[0], f[1]);
             }
-            own.keySet().removeAll(RESERVED); // The pool may lack the space for a second reservation.
+            // Do not copy the space reservations, because the pool may lack the space for a second set.
+            own.keySet().removeAll(RESERVED);
             Optional<String> last = all(kept, call).stream()
                     .filter(name -> name.startsWith(SNAPSHOT) && !name.endsWith(UNFINISHED))
                     .reduce((earlier, later) -> later);
@@ -333,7 +338,8 @@ final class ZfsDataset extends SnapshotStore {
             words.add(dataset);
             zfs.need(call, words.toArray(String[]::new));
         }
-        unmount(call); // zfs-fuse mounts each clone
+        // zfs-fuse mounts every new clone, but a replica must stay unmounted.
+        unmount(call);
         if (zfs.get("origin", dataset, call).startsWith(kept + "@")) {
             zfs.needFree(call, "zfs", "promote", dataset);
         }

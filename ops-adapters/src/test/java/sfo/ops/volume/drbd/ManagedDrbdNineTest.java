@@ -66,7 +66,8 @@ class ManagedDrbdNineTest extends Sandbox {
         Files.writeString(dir.resolve("drbd.conf"), "global { usage-count no; } include \"etc/*.res\";");
         files.generateSecret("g1", volume);
         mirror = new DrbdMirror(files.data(), "a", new Exec(this::script), Optional.of(files));
-        mirror.close(); // Its watcher would race with the script.
+        // Stop the mirror's background watcher, which would race with the scripted answers.
+        mirror.close();
         side = mirror.side("g1", "tank");
     }
 

@@ -221,7 +221,7 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
         assertThatThrownBy(() -> pair.a.mirror.format(GROUP, volume, call())).hasMessageContaining("not empty");
     }
 
-    /** I4: after the primary loses power, the replica takes over with every acknowledged record. */
+    /** Invariant I4: after the primary loses power, the replica takes over with every acknowledged record. */
     @Test
     void acknowledgedWritesSurviveAPowerCut() throws Exception {
         PoolImport there = pair.b.withZfs();

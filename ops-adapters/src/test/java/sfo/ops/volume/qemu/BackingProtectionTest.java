@@ -122,7 +122,8 @@ class BackingProtectionTest extends Sandbox {
         serveOnDevice(type);
         writeRandom(pair.a.point().resolve("file"), 1);
         shutDownReplica();
-        pair.a.unmount(volume, CLAIM); // XFS and btrfs do not mount one UUID twice.
+        // Unmount the primary first, because XFS and btrfs refuse a second mount of the same UUID.
+        pair.a.unmount(volume, CLAIM);
         assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.LOST);
 
         sh(

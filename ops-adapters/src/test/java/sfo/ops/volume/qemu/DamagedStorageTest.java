@@ -108,7 +108,8 @@ class DamagedStorageTest extends Sandbox {
     private String onDisk(String script) {
         Path disk = pair.a.mirror.disk(GROUP, "v1");
         String output = run("sh", "-ec", script, disk, pair.a.point());
-        // A server that another test is starting briefly has a copy of every mount.
+        // Wait for the loop device to be released. A server that another test is starting briefly holds a copy of every
+        // mount.
         until(() -> LoopDevices.over(disk).isEmpty());
         return output;
     }

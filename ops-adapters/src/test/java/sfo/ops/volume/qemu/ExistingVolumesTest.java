@@ -120,7 +120,8 @@ class ExistingVolumesTest extends Sandbox {
         pair.a.mirror.destroy(GROUP, volume, call());
         assertThatThrownBy(() -> existing().inspect("g2", "v1", image, claim(1, "c"), call()))
                 .hasMessageContainingAll("another group", ".sfo/claim");
-        pair.b.unmount(volume, SECOND); // XFS and btrfs refuse a second mount of one UUID
+        // Unmount on b first, because XFS and btrfs refuse a second mount of the same UUID.
+        pair.b.unmount(volume, SECOND);
         assertMountsByHand();
     }
 

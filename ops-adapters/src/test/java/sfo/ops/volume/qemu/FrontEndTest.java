@@ -51,7 +51,8 @@ class FrontEndTest extends Sandbox {
 
         Exec.Output zeroed = fallocate("--zero-range");
         if (!zeroed.ok()) {
-            // FUSE refuses every mode once QEMU 7.2 has refused a hole, and the kernel then writes the zeros itself.
+            // FUSE refuses every fallocate mode once QEMU 7.2 has refused a hole. Write the zeros, as the kernel then
+            // does.
             assertReplicasHold(7);
             fill(0);
         }

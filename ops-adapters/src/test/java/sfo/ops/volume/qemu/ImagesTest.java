@@ -92,7 +92,7 @@ class ImagesTest extends Sandbox {
         run("e2fsck", "-fn", image);
     }
 
-    /** A clone on xfs, a copy on ext4. */
+    /** The image is a clone if the backing file is on XFS, and a copy if it is on ext4. */
     @ParameterizedTest
     @ValueSource(strings = {"xfs", "ext4"})
     void anImageIsACleanPointInTimeCopy(String below) throws Exception {
@@ -168,7 +168,8 @@ class ImagesTest extends Sandbox {
         try {
             assertThatThrownBy(() -> snapshots().take("one", call())).hasMessageContaining("fsfreeze --unfreeze");
         } finally {
-            run("fsfreeze", "--unfreeze", point); // Fails if the file system is not frozen.
+            // This also checks that the file system is still frozen, because the command fails otherwise.
+            run("fsfreeze", "--unfreeze", point);
         }
     }
 }

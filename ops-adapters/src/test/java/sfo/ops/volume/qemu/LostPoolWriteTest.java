@@ -22,7 +22,10 @@ import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 import sfo.testing.SimulatedDisk;
 
-/** I4 for a pool when both appliances lose power. The replica's disk loses unflushed writes. */
+/**
+ * A pool keeps every acknowledged write when both appliances lose power (invariant I4). The replica's disk loses
+ * unflushed writes.
+ */
 @LongTest
 @HostTest
 @Isolated
@@ -33,7 +36,9 @@ class LostPoolWriteTest extends Sandbox {
     private final Map<String, String> backing = Map.of("b", disk.attachDevice(argv -> argv));
     private final MirrorPair pair = new MirrorPair(this);
 
-    /** The acknowledged records that are not on the replica after first the primary, then the replica lost power. */
+    /**
+     * Cuts the power of the primary and then of the replica. Returns the acknowledged records that the replica lacks.
+     */
     private List<Integer> lost(Mode mode) throws Exception {
         Volume volume = MirrorPair.volume(FileSystem.ZFS, mode, LinkLoss.SOLO).on(backing);
         PoolImport pools = pair.a.withZfs();
@@ -63,7 +68,7 @@ class LostPoolWriteTest extends Sandbox {
         assertThat(lost(Mode.SYNCHRONOUS)).isEmpty();
     }
 
-    /** Negative control: without it, the test above would prove nothing. */
+    /** Negative control: shows that this setup can detect lost writes. */
     @Test
     void anAsynchronousMirrorLosesSome() throws Exception {
         assertThat(lost(Mode.ASYNCHRONOUS)).isNotEmpty();

@@ -19,7 +19,10 @@ import sfo.protocol.model.Volume.Mode;
 import sfo.testing.HostTest;
 import sfo.testing.SimulatedDisk;
 
-/** I4 when both appliances lose power. The replica's disk loses unflushed writes. */
+/**
+ * Every acknowledged write survives when both appliances lose power (invariant I4). The replica's disk loses unflushed
+ * writes.
+ */
 @HostTest
 class LostWriteTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");
@@ -28,7 +31,9 @@ class LostWriteTest extends Sandbox {
     private final Map<String, String> backing = Map.of("b", disk.attachDevice(argv -> argv));
     private final MirrorPair pair = new MirrorPair(this);
 
-    /** The acknowledged records that are not on the replica after first the primary, then the replica lost power. */
+    /**
+     * Cuts the power of the primary and then of the replica. Returns the acknowledged records that the replica lacks.
+     */
     private List<Integer> lost(Volume volume) throws Exception {
         RecordWriter client = pair.startWriter();
         client.awaitWrites(100);
@@ -48,7 +53,7 @@ class LostWriteTest extends Sandbox {
         assertThat(lost(volume)).isEmpty();
     }
 
-    /** Negative control: without it, the test above would prove nothing. */
+    /** Negative control: shows that this setup can detect lost writes. */
     @Test
     void anAsynchronousMirrorLosesSome() throws Exception {
         Volume volume = MirrorPair.volume(FileSystem.EXT4, Mode.ASYNCHRONOUS, LinkLoss.SOLO)
@@ -57,7 +62,7 @@ class LostWriteTest extends Sandbox {
         assertThat(lost(volume)).isNotEmpty();
     }
 
-    /** Negative control: the writes did arrive, but nobody flushed them. */
+    /** Negative control: the writes reach the replica, but its export does not flush them. */
     @Test
     void aSynchronousMirrorToAnExportThatDoesNotFlushLosesSome() throws Exception {
         Volume volume = MirrorPair.volume(FileSystem.EXT4).on(backing);
@@ -66,8 +71,9 @@ class LostWriteTest extends Sandbox {
             pair.b.mirror.closeTarget(GROUP, volume, false, call());
             Target made = pair.b.mirror.openTarget(GROUP, volume, FIRST, false, call());
             pair.b.mirror.with(GROUP, "v1", side -> {
-                Secondary.stopExport(
-                        side, call()); // Appliance a tries to reconnect meanwhile, which can make QEMU hang.
+                // Use stopExport, which kills a hung daemon: appliance a is trying to reconnect, and that can make QEMU
+                // hang.
+                Secondary.stopExport(side, call());
                 pair.b.mirror.startCore(side, volume, call());
                 side.core.exportTcp(made.host(), made.port(), made.export(), false, call());
             });

@@ -22,7 +22,7 @@ class MirrorFlushesTest extends Sandbox {
      */
     private static final int SLACK = WRITES / 2;
 
-    /** The volume's size. A smaller ext4 has blocks of 1 KiB. */
+    /** The volume's size, which is large enough that mkfs.ext4 does not choose blocks of 1 KiB. */
     private static final long BYTES = 512L << 20;
 
     private final MirrorPair pair = new MirrorPair(this);

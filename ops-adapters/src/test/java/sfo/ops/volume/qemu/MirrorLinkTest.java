@@ -205,7 +205,8 @@ class MirrorLinkTest extends Sandbox {
                 .filter(progress -> progress.phase().equals(ResyncProgress.COPYING) && progress.doneBytes() > 0)
                 .isPresent());
 
-        pair.a.mirror.close(); // Without an agent, the copy job is still running when the write arrives.
+        // Stop a's agent, so that the copy job is still running when the write arrives.
+        pair.a.mirror.close();
         pair.b.kill(volume);
         writeRandom(file, 64);
 
@@ -547,7 +548,10 @@ class MirrorLinkTest extends Sandbox {
         assertThat(pair.a.state(volume).detail()).doesNotContain("kept", "split-brain copy");
     }
 
-    /** The replica refuses while it saves its copy in the background. The agent then asks again, and so does this. */
+    /**
+     * Mirrors from b to a. The replica refuses while it saves its split-brain copy in the background, so this method
+     * waits and retries, as the agent does.
+     */
     private void mirrorAfterTheSplitBrainCopy() throws HostException {
         try {
             pair.mirror(pair.b, pair.a, volume, SECOND);
@@ -611,7 +615,8 @@ class MirrorLinkTest extends Sandbox {
         var primary = pair.a.mirror.primary();
         assertThat(primary.holds(planned, pair.a.get(() -> primary.inspect(planned, call()))))
                 .isTrue();
-        pair.a.promote(volume, FIRST); // A repair applies the stored plan again.
+        // Promote under the old claim, as a repair does when it applies the stored plan again.
+        pair.a.promote(volume, FIRST);
         assertThat(pair.a.state(volume).claim()).isEqualTo(returned);
     }
 }

@@ -340,7 +340,8 @@ public final class MirrorPair {
             QemuVolume side = mirror.side(GROUP, volume.name());
             side.lock.lock();
             try {
-                side.protection.changes.stopWatching(); // The watcher would flush the disk.
+                // Stop the watcher first, because it would flush the disk when the daemon exits.
+                side.protection.changes.stopWatching();
                 side.protection.device.release(call());
                 killDaemons(volume);
             } finally {

@@ -13,7 +13,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 
-/** I4 on real daemons: every write that fsync acknowledged is on the replica. */
+/** Invariant I4 on real daemons: every write that fsync acknowledged is on the replica. */
 @HostTest
 class MirrorTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");

@@ -36,7 +36,7 @@ class MirroredVolumeTest extends AdapterContract<MirroredVolume> {
         pair.b.closeTarget(volume, true);
         pair.a.demote(volume, claim(1, "a"));
         Target target = pair.a.openTarget(volume, SECOND, true);
-        // Otherwise a's agent would close its export after a disconnect, and the contract tests could not reconnect.
+        // Stop a's agent. It would close its export after a disconnect, and the contract tests could not reconnect.
         pair.a.mirror.close();
         pair.b.promote(volume, SECOND);
         mirrored = new MirroredVolume(GROUP, volume, SECOND, target);

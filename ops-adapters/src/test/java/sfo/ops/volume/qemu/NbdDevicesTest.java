@@ -77,7 +77,7 @@ class NbdDevicesTest {
         assertThat(devices.isConnected(OURS)).isFalse();
     }
 
-    /** For example, nbd-client's devices have no backend identifier. */
+    /** A foreign device has another backend identifier, or none if nbd-client created it. */
     @Test
     void ignoresForeignDevices() throws Exception {
         sockets();
@@ -121,7 +121,7 @@ class NbdDevicesTest {
         assertThat(told).isEqualTo(expected.array());
     }
 
-    /** Otherwise an fsync could succeed before the data is on disk. */
+    /** Without these export flags, an fsync could succeed before the data is on disk. */
     @Test
     @HostTest
     void aCoreDaemonOffersFlushesAndDurableWrites() throws Exception {

@@ -198,7 +198,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         }
 
         private SnapshotMirror agent() {
-            // snapshots do not read these files
+            // The TLS paths are placeholders, because snapshot replication does not read these files.
             StorageNetwork network =
                     new StorageNetwork(address, new Settings.Tls(folder, folder, folder), limit, false);
             return new SnapshotMirror(records(), network, () -> keys, every, exec, zfs(pool));
@@ -517,7 +517,8 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         assertThat(b.pool.snapshots())
                 .as("the room of what was cut off is free again")
                 .noneMatch(name -> name.endsWith(".unfinished"));
-        b.pool.free(); // Inspecting a snapshot needs space too.
+        // Free the space first, because inspecting a snapshot needs space too.
+        b.pool.free();
         assertThat(b.pool.has("first", a.tank().resolve("first"))).isTrue();
         link(a, b, FIRST);
         awaitSame("large");

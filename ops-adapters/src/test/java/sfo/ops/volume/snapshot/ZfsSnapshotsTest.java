@@ -85,7 +85,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
         if (begun == null) {
             begun = new ZfsDaemon("ab", home);
             daemon = begun;
-            // ZFS flushes on every command, which can take seconds on a busy disk.
+            // Keep the disks on tmpfs. ZFS flushes on every command, which can take seconds on a busy disk.
             run("mount", "-t", "tmpfs", "disks", disks());
         }
         return begun;

@@ -73,7 +73,7 @@ class StorageDaemonTest extends Sandbox {
         }
     }
 
-    /** The kernel shows this as the flag PF_MEMALLOC_NOIO. */
+    /** The kernel marks an I/O flusher with the process flag PF_MEMALLOC_NOIO. */
     @Test
     void marksTheDaemonAsAnIoFlusher() throws Exception {
         KernelSupport.assume(Native.startsDisks(true), "CAP_SYS_RESOURCE to this process");
