@@ -37,7 +37,7 @@ final class Forwarding {
         this.liveness = liveness;
     }
 
-    // The standby
+    // --- Runs on the standby
 
     void begin(OperatorRequest.Planned planned) {
         String id = operation.get().requestId();
@@ -118,7 +118,7 @@ final class Forwarding {
                                 + " s, so its result is unknown; to check, run: sfo status " + context.group());
     }
 
-    // The active appliance
+    // --- Runs on the active appliance
 
     /** The request to run, unless it is a duplicate or is refused here. */
     Optional<Input.Request> accept(GroupMessage.Forward message) {

@@ -50,7 +50,8 @@ final class Heartbeats {
     static void receive(Machines m, Beat beat) {
         DecisionContext context = m.context;
         if (m.liveness.isOvertaken(beat)) {
-            return; // An outdated heartbeat could hide that the primary has become standalone (I4).
+            // Ignore an outdated heartbeat, which could hide that the primary has become standalone (I4).
+            return;
         }
         String from = beat.from();
         Optional<Beat> previous = m.liveness.heartbeat(from);
@@ -129,18 +130,18 @@ final class Heartbeats {
     }
 
     /**
-     * An appliance that was frozen learns from a hello that it was failed over. Heartbeats reach it only when its peers
-     * have reconnected, which can take half a minute (ADR 0005).
+     * Releases the group if a peer's hello shows that the peer has taken over. An appliance that was frozen learns this
+     * sooner from a hello than from heartbeats, which can take half a minute to resume (ADR 0005).
      */
     static void onHello(Machines m, Input.Hello hello) {
         DecisionContext context = m.context;
         Claim claim = hello.claim();
         if (context.isActive()
-                // An unrelated appliance may have a group of the same name.
+                // Trust only voters, because an unrelated appliance may have a group of the same name.
                 && context.otherVoters().contains(hello.from())
                 && claim.outranks(context.claim())
                 && claim.appliance().equals(hello.from())
-                // The outcome of a handover is taken only from the receiver's messages.
+                // Ignore hellos during a handover, whose outcome is taken only from the receiver's messages.
                 && m.giver.permit().isNone()
                 && !GroupRules.isOwnOffer(context.journal(), claim)) {
             m.claims.adopt(claim, "reported by " + hello.from());
@@ -157,9 +158,11 @@ final class Heartbeats {
         m.extensions.onTick();
         m.lease.renew();
         if (!m.liveness.detectSilence()) {
-            send(m); // If a peer fell silent, storing that event sends the heartbeats.
+            // Send only if detectSilence() stored no event, because storing an event also sends heartbeats.
+            send(m);
         } else if (context.isActive()) {
-            context.emit(new MemberEffect.SayHello()); // The peer may seem silent because this appliance was frozen.
+            // Ask the peers for their claims. A peer may seem silent only because this appliance was frozen.
+            context.emit(new MemberEffect.SayHello());
         }
         if (context.isActive() && context.journal().openOperation().isEmpty()) {
             context.emit(new MemberEffect.ListConnections());

@@ -156,7 +156,7 @@ public final class MemberRules {
         boolean lostPrimary = m.replicas.onStates(states);
         m.claims.recoverFrom(states);
         if (lostPrimary) {
-            // The replica is up to date only if its primary is proved down now (ADR 0006).
+            // Probe at once. The replica counts as up to date only if its primary is proved down now (ADR 0006).
             m.liveness.probe(m.context.claim().appliance());
         }
         Heartbeats.send(m);
@@ -165,7 +165,8 @@ public final class MemberRules {
 
     /** Checks whether the current operation's wait has ended or timed out. */
     private static void pollOperation(Machines m) {
-        m.vote.poll(); // First, so that a handover that starts now finds its receiver recorded as current.
+        // Poll the replica vote first, so that a handover that starts now finds its receiver recorded as up to date.
+        m.vote.poll();
         m.change.poll();
         m.resume.poll();
         m.failover.poll();

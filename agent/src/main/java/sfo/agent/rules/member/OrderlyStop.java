@@ -17,8 +17,9 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
- * Keeps an orderly stop from pausing clients (I5). An active agent first extends its lease. A standby whose system shuts down
- * first has the active appliance end the mirror links, so that no write waits for their timeout.
+ * Keeps an orderly stop from pausing clients (I5). Before the active appliance's agent stops, it extends its lease.
+ * Before a standby's system shuts down, the standby asks the active appliance to end the mirror links, so that no write
+ * waits for a link to time out.
  */
 record OrderlyStop(
         DecisionContext context,
@@ -27,7 +28,7 @@ record OrderlyStop(
         ReplicaVote vote,
         LeaseMachine lease,
         HealthMachine health) {
-    // The appliance that stops
+    // --- Runs on the appliance that stops
 
     void onRequested() {
         // Extend the lease only if this appliance can keep serving, because an extension delays a failover.
@@ -82,7 +83,7 @@ record OrderlyStop(
                         .isPresent();
     }
 
-    // The active appliance
+    // --- Runs on the active appliance
 
     /**
      * Ends the mirror links to a standby that is shutting down. The replica vote runs first, while the links still

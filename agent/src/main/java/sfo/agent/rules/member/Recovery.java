@@ -39,7 +39,9 @@ final class Recovery {
         Heartbeats.send(m);
         String active = context.claim().appliance();
         if (!context.ownsClaim() && !context.claim().isNone()) {
-            m.lease.onActiveHeard(active); // The previous agent may have renewed its lease a moment ago.
+            // Restart the wait for the active appliance's lease, which this agent may have renewed just before it
+            // restarted.
+            m.lease.onActiveHeard(active);
         }
         // Start the timer now, in case the active appliance fails before its first heartbeat.
         m.liveness.expectHeartbeat(active);
@@ -81,8 +83,8 @@ final class Recovery {
     }
 
     /**
-     * Answers the operator when the actor system stops. A stored saga continues in the next one, but cannot reply from
-     * there.
+     * Answers the operator when the actor system stops. A stored saga continues in the next actor system, but cannot
+     * reply from there.
      */
     static void onStopped(Machines m) {
         m.operation.finish(Answer.of(
@@ -113,7 +115,9 @@ final class Recovery {
             context.reply(requestId, Answers.witness(context, "resolve"));
         } else if (journal.conflict().isPresent()) {
             m.claims.store(m.claims.next(), why);
-            context.define(context.definition()); // The other claim's owner may have used the same version number.
+            // Store the definition under a new version, because the other claim's owner may have used the current
+            // version number.
+            context.define(context.definition());
             context.reply(requestId, Answer.done(context.self() + " now holds the claim for group " + context.group()));
         } else if (journal.openOperation().isPresent() && m.operation.isEmpty()) {
             context.emit(new MemberEffect.ReadSaga(

@@ -85,7 +85,8 @@ final class SagaOutcomes {
     }
 
     private static void answer(Machines m, String id, SagaState saga, Outcome outcome) {
-        // The active appliance answers a forwarded move, unless the saga here is stuck and it cannot learn the outcome.
+        // The active appliance normally answers a forwarded move. Answer here only if the local saga is stuck, because
+        // the active appliance then cannot learn the outcome.
         boolean answeredElsewhere = m.operation.isIn(Stage.Forwarded.class) && outcome != Outcome.NEEDS_ATTENTION;
         if (m.operation.isEmpty() || !m.operation.get().runs(id) || answeredElsewhere) {
             return;

@@ -141,14 +141,18 @@ public final class DefinitionReceiver {
         }
     }
 
-    /** Handles a heartbeat from a peer that considers this appliance a voter, although it has no part in the group. */
+    /**
+     * Handles a heartbeat from a peer that considers this appliance a voter, although the local journal gives this
+     * appliance no part in the group.
+     */
     public void onHeartbeatAsOutsider(Beat beat) {
         Claim claim = beat.claim();
         if (beat.definitionVersion() > context.journal().version()) {
             if (!claim.isNone()) {
-                context.askDefinition(beat.from()); // The journal was lost, or this appliance has been added.
+                // Fetch the definition: this appliance has lost its journal, or was just added to the group.
+                context.askDefinition(beat.from());
             } else if (context.operation().isEmpty()) {
-                // The peer still stores an offer of a group that was never created.
+                // Tell the peer to drop its stored definition of a group whose creation never completed.
                 context.send(
                         beat.from(),
                         new GroupMessage.Destroyed(context.self(), context.group(), beat.definitionVersion()));

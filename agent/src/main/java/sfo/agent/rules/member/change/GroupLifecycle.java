@@ -92,7 +92,7 @@ public final class GroupLifecycle {
         } else if (context.exists()) {
             operation.refuse("group " + context.group() + " was not created: " + context.claimedBy());
         } else if (answer.version() > offered.version()) {
-            // That voter remembers a destroyed group with the same name.
+            // The voter remembers a destroyed group with the same name, so offer again with a higher version.
             offer(new ChangeState.Offering(offered.above(answer.version() - 1), Set.of()));
         } else if (answer.version() == offered.version()) {
             var next = new ChangeState.Offering(offered, Voters.with(state.storedBy(), answer.from()));

@@ -60,7 +60,7 @@ final class QuorumChange {
     }
 
     /**
-     * @param both the definition with the old and the new settings, or with the old ones alone again
+     * @param both the definition with the old and the new settings, or with only the old settings to cancel a change
      * @param override the operator's statement that the silent voters are permanently lost
      */
     void begin(GroupDefinition both, Optional<String> override) {

@@ -57,7 +57,7 @@ public final class DecisionContext {
         return operation;
     }
 
-    // The journal
+    // --- The journal
 
     /** The stored state, including the events of this decision. */
     public GroupState journal() {
@@ -127,7 +127,7 @@ public final class DecisionContext {
         return "group " + group() + " is now claimed by " + claim().tag();
     }
 
-    // Time and identifiers
+    // --- Time and identifiers
 
     public Moment now() {
         return now;
@@ -150,7 +150,7 @@ public final class DecisionContext {
                 .toString();
     }
 
-    // Events
+    // --- Events
 
     /** Creates an event from its ordinal and its time. */
     public interface EventFactory {
@@ -186,7 +186,7 @@ public final class DecisionContext {
         return List.copyOf(events);
     }
 
-    // Effects
+    // --- Effects
 
     public void emit(MemberEffect effect) {
         effects.add(effect);

@@ -22,7 +22,7 @@ import sfo.protocol.plan.Step;
 public sealed interface Input {
     record Received(GroupMessage message) implements Input {}
 
-    /** The claim in a peer's hello, which does not need the cluster (ADR 0005). */
+    /** The claim that a peer reported in its hello. Hellos work without cluster membership (ADR 0005). */
     record Hello(String from, Claim claim) implements Input {}
 
     /** Sent at every {@link Timings#HEARTBEAT}. */

@@ -8,7 +8,7 @@ import java.util.Optional;
  * One appliance's identity in one group, for the lifetime of its agent.
  *
  * @param boot the identity of this boot; a different value means that the host has lost what it was serving
- * @param repaired when this appliance's journal was repaired, if it may have been missing events since
+ * @param repaired when this appliance's journal was repaired, if the repair may have lost events
  * @param incarnation unique to this run of the agent; the prefix of its heartbeat marks
  * @param fences by appliance, the fence agent that powers it off from here, if any
  */

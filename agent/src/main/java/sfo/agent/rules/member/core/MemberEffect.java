@@ -107,7 +107,7 @@ public sealed interface MemberEffect {
     /** Ends these links at one point in time, without holding writes for the vote. */
     record EndLinks(List<Link> links) implements MemberEffect {}
 
-    /** {@link Input.Wake} follows after this time, unless another of these replaces it. */
+    /** {@link Input.Wake} follows after this time, unless a later {@code WakeIn} replaces the timer. */
     record WakeIn(long millis) implements MemberEffect {}
 
     /** Lists the clients' TCP connections; {@link Input.Connected} answers. */

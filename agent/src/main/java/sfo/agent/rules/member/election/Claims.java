@@ -48,10 +48,11 @@ public final class Claims {
     /** Stores a claim that another appliance reported. If the claim names this appliance, the lease applies at once. */
     public void adopt(Claim claim, String why) {
         if (isProposing(claim)) {
-            return; // Only winning the ballot makes our own proposal valid.
+            // Do not adopt our own proposal. It becomes valid only by winning the ballot.
+            return;
         }
         if (isAbandonedProposal(claim)) {
-            // The votes came after the operator was told that the failover had failed.
+            // Give the claim back, because the votes arrived after the operator was told that the failover had failed.
             decline(context.claim().appliance(), claim, "proposal already abandoned when " + why);
             return;
         }
@@ -89,8 +90,8 @@ public final class Claims {
     }
 
     /**
-     * Rolls a failover's claim back to the former active appliance, which the lease binds as soon as it learns of the
-     * rollback (I2).
+     * Rolls a failover's claim back to the former active appliance (I2). That appliance is bound by the lease as soon
+     * as it learns of the rollback.
      */
     public void rollBack(String to, Claim claim, String why) {
         adopt(returned(to, claim), why);
@@ -125,7 +126,10 @@ public final class Claims {
         }
     }
 
-    /** After the journal was lost, the volumes still record the claims under which this appliance served. */
+    /**
+     * Recovers this appliance's highest claim after the loss of its journal. The volumes still record the claims under
+     * which it served.
+     */
     public void recoverFrom(List<MirrorState> volumes) {
         if (context.exists()
                 && context.servesNothing()

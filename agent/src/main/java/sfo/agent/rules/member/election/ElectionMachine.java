@@ -56,7 +56,7 @@ public final class ElectionMachine {
         return context.operation().isIn(Candidacy.class) ? ElectionState.CANDIDATE : ElectionState.STANDBY;
     }
 
-    // The voter
+    // --- Runs on the voter
 
     /** A vote is granted if all eight conditions hold. The first seven keep two appliances from being active at once (I1). */
     public Vote vote(GroupMessage.Propose proposal) {
@@ -127,7 +127,8 @@ public final class ElectionMachine {
         if (vote == Vote.GRANTED && proposal.claim().outranks(context.claim())) {
             claims.adopt(proposal.claim(), "proposed by " + proposal.from());
         }
-        // A claim that was only learned from another voter's heartbeat must not be counted as a vote.
+        // Hide the known claim if the candidate could mistake it for a vote. This voter may have learned the proposed
+        // claim from another voter's heartbeat without granting it.
         boolean conceal = vote == Vote.ABSTAINING
                 || (vote != Vote.GRANTED && context.claim().equals(proposal.claim()));
         context.send(
@@ -161,7 +162,7 @@ public final class ElectionMachine {
         }
     }
 
-    // The candidate
+    // --- Runs on the candidate
 
     /** Asks every voter that has not yet granted the claim. */
     public void requestVotes(Ballot ballot) {
@@ -199,7 +200,7 @@ public final class ElectionMachine {
     }
 
     /**
-     * How many voters confirm right now that this appliance's claim is the highest (I7). None does while a peer has
+     * How many voters confirm right now that this appliance's claim is the highest (I7). Returns 0 while a peer has
      * diverged writes, because voters without a replica must not outvote that peer.
      */
     public long confirmations(Claim highest) {
@@ -220,7 +221,7 @@ public final class ElectionMachine {
                 .collect(Collectors.toSet());
     }
 
-    // Abstention
+    // --- Abstention
 
     public void abstain(String why, Instant since) {
         context.store((n, at) -> new GroupEvent.Abstained(n, why, since));
@@ -242,7 +243,8 @@ public final class ElectionMachine {
                 .max()
                 .orElse(0);
         if (newest > context.journal().version() && context.ownsClaim() && !context.servesNothing()) {
-            context.define(context.definition().above(newest)); // The served definition takes precedence.
+            // The definition that is served here takes precedence, so give it the highest version.
+            context.define(context.definition().above(newest));
         }
         if (newest <= context.journal().version()) {
             endAbstention("heard from " + String.join(", ", context.otherVoters()));

@@ -50,12 +50,18 @@ public final class AutomaticFailover {
     /** Each member that could take over waits this much longer than the one before it. */
     private static final Duration STAGGER = Duration.ofSeconds(4);
 
-    /** An appliance that responds without its agent has this long after its lease has expired, enough to restart a crashed agent. */
+    /**
+     * How long to wait after the lease has expired if the active appliance's host responds but its agent does not. This
+     * leaves time to restart a crashed agent.
+     */
     private static final Duration AGENT_GRACE = Duration.ofSeconds(25);
     /** A second automatic failover within this time suspends automatic failover. */
     private static final Duration REPEAT_WINDOW = Duration.ofHours(1);
 
-    /** Refusals that mean that the active appliance may be running, or a receiver is not ready. They are not failed attempts. */
+    /**
+     * The refusals that do not count as failed attempts. They mean that the active appliance may still be running, or
+     * that the receiver of a handover is not ready.
+     */
     private static final Set<ReasonCode> DOUBTS = Set.of(
             ReasonCode.PEER_ALIVE,
             ReasonCode.ADDRESS_ANSWERS,
@@ -108,8 +114,8 @@ public final class AutomaticFailover {
         }
         long silentFrom =
                 lastNewsAt.get() + SILENCE.plus(STAGGER.multipliedBy(rank)).toNanos();
-        // Each voter's heartbeat relays the last one that it got from the active appliance. A voter heard after
-        // silentFrom therefore confirms the silence.
+        // Each voter's heartbeat relays the last heartbeat that the voter received from the active appliance. A voter
+        // heard after silentFrom therefore confirms the silence.
         Set<String> agreeing = liveness.selfAnd(beat -> !beat.from().equals(active)
                 && context.definition().hasVoter(beat.from())
                 && liveness.canVote(beat.from())
@@ -255,7 +261,8 @@ public final class AutomaticFailover {
         long stopped = assessment.isFenced()
                 ? operation.get().waitingSince()
                 : context.now().nanos();
-        // The age of a response that an earlier agent received is unknown.
+        // If the last response predates this run of the agent, its age is unknown. Assume that the whole write hold has
+        // passed.
         Duration silent = liveness.lastResponse(from)
                 .filter(response -> response.isAfter(resume.memory().idleSince()))
                 .map(response -> response.age(stopped))

@@ -110,7 +110,7 @@ public final class FailoverMachine {
         }
     }
 
-    // Idle
+    // --- Handlers for the Idle state
 
     public void showPlan(String requestId) {
         if (context.isActive()) {
@@ -145,7 +145,7 @@ public final class FailoverMachine {
         });
     }
 
-    // Assessing and Reassessing
+    // --- Handlers for the Assessing and Reassessing states
 
     private void assess(String from, List<EvidenceView> evidence) {
         preflight.assess(operation.get().requestId(), operation.get().request(), from, evidence);
@@ -179,7 +179,8 @@ public final class FailoverMachine {
                 withMissingVotes(assessment, options.fence() ? found : preflight.besideLease(assessment, found)));
         preflight.recordProof(assessment, operation.get().waitingSinceWall());
         if (preflight.isClaimedByAnother(from)) {
-            yieldTo(context.claim()); // The probe was of the former owner, and proves nothing about the new one.
+            // Give up, because the probe checked the former owner and proves nothing about the new owner.
+            yieldTo(context.claim());
             return;
         }
         List<Reason> refusing = UndoRules.refusing(reasons, options.override(), options.acceptLoss());
@@ -215,8 +216,8 @@ public final class FailoverMachine {
     }
 
     /**
-     * Adds the finding that votes are missing, unless the failover would otherwise proceed. It then asks the voters
-     * anyway, because one may be starting just now.
+     * Adds the finding that votes are missing, unless the failover would otherwise proceed. In that case the voters are
+     * asked anyway, because a missing voter may be starting just now.
      */
     private List<Reason> withMissingVotes(Assessment assessment, List<Reason> found) {
         boolean proceeds = !options().dryRun()
@@ -256,7 +257,7 @@ public final class FailoverMachine {
         operation.showEnded("prove", title, true, operation.elapsedMillis(), "");
     }
 
-    // Fencing
+    // --- Handlers for the Fencing state
 
     private boolean mustFence(String from) {
         return context.me().fenceAgent(from).isPresent() && !operation.isIn(FailoverState.Reassessing.class);
@@ -342,7 +343,7 @@ public final class FailoverMachine {
         operation.showEnded("fence", found, off, context.millisSince(state.since()), detail);
     }
 
-    // AwaitingLease
+    // --- Handlers for the AwaitingLease state
 
     private void awaitLease(FailoverState.Takeover takeover) {
         Assessment assessment = takeover.assessment();
@@ -360,7 +361,8 @@ public final class FailoverMachine {
         } else if (isOverridden() || GroupRules.suffice(assessment.group(), Set.of(context.self()))) {
             claim(takeover);
         } else {
-            // The failed appliance's backup may hold a definition that no voter has received.
+            // Store the definition first. It may come from the failed appliance's backup, and be newer than any that
+            // the voters have.
             context.storeIfNewer(assessment.group());
             Ballot ballot = new Ballot(assessment.group(), takeover.claim(), basis(assessment), Map.of());
             operation.enter(new FailoverState.Voting(takeover, ballot, context.deadline(LEAST_VOTING_TIME)));
@@ -368,7 +370,7 @@ public final class FailoverMachine {
         }
     }
 
-    // Voting
+    // --- Handlers for the Voting state
 
     private Optional<Basis> basis(Assessment assessment) {
         return Optional.of(preflight.basis(assessment.group()))
@@ -436,7 +438,7 @@ public final class FailoverMachine {
         }
     }
 
-    // Running
+    // --- Handlers for the Running state
 
     /** Checks what may have changed since the assessment, and then stores the claim and opens the saga. */
     private void claim(FailoverState.Takeover takeover) {
@@ -454,7 +456,7 @@ public final class FailoverMachine {
         } else if (responded) {
             abandon(takeover, assessment.from() + " responded", FailoverRefusals.stillResponding(assessment));
         } else if (context.journal().version() > assessment.group().version()) {
-            // The plan, the voters and the lease all came from the older definition.
+            // Give up, because the plan, the voters and the lease all came from the older definition.
             abandon(takeover, "the group's definition changed", FailoverRefusals.definitionChanged(assessment));
         } else if (basis(assessment).isPresent() && preflight.isOutdated(assessment.group())) {
             // This appliance's own replica record has changed since the pre-flight checks, and now marks the replicas

@@ -208,7 +208,10 @@ public final class Preflight {
         return LeaseRules.binds(assessment.group()) ? FenceRules.doubts(findings(assessment, true, false)) : List.of();
     }
 
-    /** Whether the lease would allow the failover if there were no fence device. Shared disks are judged only in a probe. */
+    /**
+     * Whether the lease would allow the failover if there were no fence device. For a group with a shared disk, this is
+     * known only if the failed appliance was probed.
+     */
     boolean leaseReplacesFence(Assessment assessment) {
         GroupDefinition group = assessment.group();
         return LeaseRules.binds(group)
@@ -351,8 +354,8 @@ public final class Preflight {
     }
 
     /**
-     * A response that arrived during a check's probes, and for which a failover would be refused. A check probes only an
-     * appliance that has fallen silent, so any earlier response is older than the limit.
+     * Reports that the appliance responded during a check's probes, which would make a failover refuse. A check probes
+     * only a silent appliance, so any recent response must have arrived during the check.
      */
     private Optional<Reason> lateResponse(Assessment assessment) {
         String from = assessment.from();

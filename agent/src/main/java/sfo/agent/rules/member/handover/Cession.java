@@ -107,7 +107,7 @@ public final class Cession {
 
     private void pollConfirming(String to) {
         Optional<Beat> standby = liveness.heartbeat(to).filter(beat -> liveness.canVote(to) && beat.standingBy());
-        // A state that was read before the release says nothing about the last writes.
+        // Wait until no volume is primary. A mirror state from before the release says nothing about the last writes.
         boolean released = replicas.replicated().noneMatch(state -> state.role() == Role.PRIMARY);
         List<Reason> missing = standby.flatMap(health::missingWrites).stream().toList();
         boolean confirmed = context.journal().conflict().isEmpty()

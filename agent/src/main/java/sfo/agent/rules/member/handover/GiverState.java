@@ -52,7 +52,10 @@ public sealed interface GiverState {
         FAILED
     }
 
-    /** The permit was not used. Its receiver is not confirmed until the higher claim is stored. */
+    /**
+     * The permit was not used. The giver keeps track of it until a higher claim is stored, to avoid confirming the
+     * receiver's claim in the meantime.
+     */
     record Revoked(Claim permit) implements GiverState {}
 
     /** The offer whose outcome is still open. */

@@ -114,8 +114,8 @@ public final class HandoverGiver {
                 && liveness.heartbeat(known.appliance())
                         .filter(beat -> beat.serving() && beat.claim().equals(known))
                         .isPresent();
-        // A receiver that keeps the claim may have served, or it would have returned the claim. Commit, because it
-        // cannot resume while this handover is open.
+        // A receiver that never served would have returned the claim, so a receiver that keeps the claim may have
+        // served. Commit the handover, because the receiver cannot resume while the handover is open.
         boolean kept = liveness.heartbeat(receiver)
                 .filter(beat -> liveness.canVote(receiver)
                         && beat.standingBy()
@@ -128,7 +128,7 @@ public final class HandoverGiver {
         }
     }
 
-    // Idle
+    // --- Handlers for the Idle state
 
     /** The saga has released every resource, or was restarted after that. */
     public void onReleased(Input.SagaWantsHandOver released) {
@@ -162,7 +162,7 @@ public final class HandoverGiver {
                     Fence.NONE);
             return;
         }
-        // The claim is the same after a restart, because a mirror may have recorded it.
+        // Derive the same claim after a restart, because a mirror may already have recorded it.
         Claim claim = new Claim(
                 context.claim().generation() + 1, request.to(), GroupRules.offerId(released.saga(), request.to()));
         state = new GiverState.Offering(
@@ -172,12 +172,13 @@ public final class HandoverGiver {
             context.emit(
                     new MemberEffect.OpenTargets(claim, context.definition().volumes()));
         } else {
-            // Another appliance took over while this one was down. The offer would outrank its claim, with old data.
+            // Abort, because another appliance took over while this appliance was down. The offered claim would outrank
+            // the new owner's claim, although the data here is older.
             abort(context.claimedBy());
         }
     }
 
-    // Offering and StoringPermit
+    // --- Handlers for the Offering and StoringPermit states
 
     public void onTargetsOpened(Input.TargetsOpened opened) {
         if (!(state instanceof GiverState.Offering offering) || !isOpen(opened.offer())) {
@@ -210,8 +211,8 @@ public final class HandoverGiver {
     }
 
     /**
-     * Whether the receiver is using the permit. One that does not report the permit's claim may already have refused
-     * the permit.
+     * Whether the receiver is using the permit. A receiver that does not report the permit's claim may already have
+     * refused the permit.
      */
     private boolean isInUse(Offer offer) {
         return liveness.heartbeat(offer.receiver())
@@ -231,7 +232,7 @@ public final class HandoverGiver {
         }
     }
 
-    // Permitted
+    // --- Handlers for the Permitted state
 
     private void grant(Offer offer) {
         state = new GiverState.Permitted(offer, expiry(Timings.PERMIT));
@@ -277,7 +278,7 @@ public final class HandoverGiver {
         }
     }
 
-    // Expired
+    // --- Handlers for the Expired state
 
     /** Returns when to probe again. */
     private long probe(Offer offer) {
@@ -288,7 +289,8 @@ public final class HandoverGiver {
     private void tickExpired(GiverState.Expired expired) {
         Offer offer = expired.offer();
         if (!expired.votes().isEmpty()) {
-            requestRevocation(offer); // Ask again, because a voter that has just heard the receiver agrees only later.
+            // Ask again, because a voter refuses for a while after it last heard from the receiver.
+            requestRevocation(offer);
         }
         resendIfDue(offer);
         if (context.isPast(expired.deadline())) {
@@ -315,10 +317,12 @@ public final class HandoverGiver {
         if (revocable) {
             count(expired, context.self());
         }
-        // After the first proof, the other voters have until the next probe to agree.
+        // Report the outcome as unknown, unless this probe is the first to prove the receiver down. In that case, the
+        // other voters have until the next probe to agree to revoke the permit.
         if (state instanceof GiverState.Expired still
                 && !(revocable && expired.votes().isEmpty())) {
-            // A receiver that fails later may have acknowledged writes that this appliance lacks (I4).
+            // Remember if the mirror was lost while the receiver may be running. Even if the receiver is proved down
+            // later, it may have acknowledged writes that this appliance lacks (I4).
             GiverState.Expired undecided = still.asUndecided(!revocable && isMirrorLost());
             state = undecided;
             String to = expired.offer().receiver();
@@ -422,7 +426,7 @@ public final class HandoverGiver {
         return GroupRules.takenBack(context.journal(), offer.claim(), context.self(), offer.saga());
     }
 
-    // The outcome
+    // --- The outcome of the handover
 
     public void onOpened(GroupMessage.Opened message) {
         if (message.claim().equals(permit())) {
@@ -432,7 +436,8 @@ public final class HandoverGiver {
 
     public void onNotOpened(GroupMessage.NotOpened message) {
         if (isOpen(message.claim())) {
-            // The sender may have served and moved the group on; then the group must not be taken back.
+            // The sender may have served the group and passed it to another member. Adopt that member's claim, so that
+            // this appliance does not take the group back.
             message.successor()
                     .filter(later -> later.outranks(context.claim()))
                     .ifPresent(later -> claims.adopt(later, "reported by " + message.from()));
@@ -451,7 +456,8 @@ public final class HandoverGiver {
                 .anyMatch(it -> it.role() == Role.IDLE
                         && it.sync() == Sync.SOLO
                         && it.claim().equals(permit()));
-        // An agent that has just started has not read its volumes. It answers the next copy of the permit again.
+        // If the receiver's agent has just started and has not read its volumes, wait. It answers again when the permit
+        // is resent.
         boolean unread = state instanceof GiverState.Expired expired && expired.mayLackWrites() && volumes.isEmpty();
         if (!wroteAlone && !unread) {
             abort(why);
@@ -488,8 +494,8 @@ public final class HandoverGiver {
             }
             return;
         }
-        // Another appliance may have taken over, after the lease expired or while this one was down. A claim that
-        // no voter has granted must not outrank it.
+        // Do not store a higher claim without a vote if another appliance may have taken over, either after the lease
+        // expired or while this appliance was down. The claim could outrank that of the new owner.
         boolean bound = lease.isBound();
         boolean unvoted =
                 saga.permitted().isEmpty() && (bound || !saga.isOf(context.me().boot()));
@@ -508,7 +514,7 @@ public final class HandoverGiver {
         }
     }
 
-    // Revoked
+    // --- Handlers for the Revoked state
 
     public void onSagaEnded(SagaState saga) {
         if (state instanceof GiverState.Revoked && saga.handOver().isPresent()) {

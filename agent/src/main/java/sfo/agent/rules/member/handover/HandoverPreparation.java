@@ -64,7 +64,7 @@ public final class HandoverPreparation {
         this.standby = standby;
     }
 
-    // Idle
+    // --- Handlers for the Idle state
 
     public void undo(OperatorRequest.Undo undo) {
         String home = context.definition().home();
@@ -75,7 +75,7 @@ public final class HandoverPreparation {
         } else if (!home.equals(context.self())) {
             start(home, undo.request().dryRun());
         } else if (undo.request().acceptLoss() && !undo.request().dryRun()) {
-            // Let the operator discard the writes of another member that the home was resumed without.
+            // The home was resumed without some writes that another member has. Let the operator discard those writes.
             context.emit(new MemberEffect.AcceptLoss(true));
             operation.finish(Answer.done(home + " is already serving group " + context.group()
                     + ". Diverged writes on the other members will be discarded and saved as split-brain copies, and their replicas resynced. To follow progress, run: sfo cdp show "
@@ -120,7 +120,7 @@ public final class HandoverPreparation {
         context.reply(read.requestId(), Answers.plan(reversed, Optional.empty()));
     }
 
-    // InspectingMounts
+    // --- Handlers for the InspectingMounts state
 
     public void onMountsInspected(Input.MountsInspected inspected) {
         if (!operation.awaits(inspected.requestId(), PreparationState.InspectingMounts.class)) {
@@ -170,7 +170,7 @@ public final class HandoverPreparation {
         }
     }
 
-    // Resyncing
+    // --- Handlers for the Resyncing state
 
     /** Waits until {@code to}, which is the standby, has every write (I4). */
     public void resync(String to) {
@@ -196,7 +196,7 @@ public final class HandoverPreparation {
             giveUp(to, "", reasons);
             return;
         }
-        // A silent receiver is waited for: it may be saving a split-brain copy, or restarting its agent.
+        // Keep waiting for a silent receiver: it may be saving a split-brain copy, or restarting its agent.
         Optional<String> behind = beat.isPresent()
                 ? UndoRules.notYetMirrored(replicas.states(), beat)
                 : Optional.of(to + " is not responding");
@@ -231,7 +231,7 @@ public final class HandoverPreparation {
         refuse(to, detail, reasons);
     }
 
-    // Running
+    // --- Handlers for the Running state
 
     private void release(String to) {
         operation.showEnded("resync", to + " is up to date", true, operation.elapsedMillis(), "");

@@ -58,7 +58,7 @@ public final class HealthMachine {
         return memory;
     }
 
-    // The probes
+    // --- The probes
 
     public void onTick() {
         probe();
@@ -176,7 +176,7 @@ public final class HealthMachine {
      */
     private boolean repairNeedsVote(Fault fault) {
         if (fault.kind() == Fault.Kind.DAEMON) {
-            // The first attempt kills a hung daemon, and asks for the vote.
+            // Never delay the first attempt, which kills the hung daemon and asks for the vote.
             return repairs(fault) > 0
                     && context.journal().replicas().isOutdated()
                     && !context.journal().mayWriteAlone();
@@ -184,7 +184,7 @@ public final class HealthMachine {
         return areWritesHeld();
     }
 
-    // Inspections
+    // --- Inspections
 
     private boolean mayInspect() {
         return context.isActive()
@@ -214,10 +214,10 @@ public final class HealthMachine {
             return List.of();
         }
         Inspection last = inspection();
-        // A result that arrives during a repair may describe the state before the repair.
+        // Start no repair from a result that arrives during a repair, because it may describe the earlier state.
         List<Step> due =
                 mayInspect() && !last.reapplying() ? RepairRules.toMend(result.missing(), last.missing()) : List.of();
-        // During a repair, the status keeps the reason why the previous one failed.
+        // During a repair, the status keeps the reason why the previous repair failed.
         remember(result.missing(), due.isEmpty() ? result.problems() : last.problems(), !due.isEmpty());
         return due;
     }
@@ -238,7 +238,7 @@ public final class HealthMachine {
                 problems.isEmpty() && missing.isEmpty() ? memory.inspectAt() : context.deadline(Ladder.REINSPECTION));
     }
 
-    // Repairs
+    // --- Repairs
 
     public int repairs(Fault fault) {
         return (int) recentRepairs()
@@ -277,7 +277,7 @@ public final class HealthMachine {
         inspectSoon();
     }
 
-    // The standby
+    // --- The standby's health
 
     /** The failed volumes, which a handover cannot rely on. */
     public Set<String> failedVolumes() {

@@ -100,7 +100,7 @@ public final class Extensions {
         return liveness.heartbeats().stream().flatMap(beat -> beat.extensions().stream());
     }
 
-    // The owner of the claim
+    // --- Runs on the owner of the claim
 
     private boolean isOwn(LeaseExtension extension) {
         return extension.appliance().equals(context.self());
@@ -142,7 +142,10 @@ public final class Extensions {
                 .map(Extensions::end);
     }
 
-    /** Whether waiting can still extend the lease. An older voter acknowledges the heartbeat without consenting. */
+    /**
+     * Whether the requested extension may still be granted. A voter of an older release acknowledges the heartbeat
+     * without consenting, and is then no longer waited for.
+     */
     boolean isPending(boolean unbound) {
         return !memory.written()
                 && requested()
@@ -169,7 +172,7 @@ public final class Extensions {
         }
     }
 
-    // The voters
+    // --- Runs on the voters
 
     public void onHeartbeat(Beat beat) {
         Stream<Stored> added = beat.extensions().stream()

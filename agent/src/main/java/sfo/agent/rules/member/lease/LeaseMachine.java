@@ -50,7 +50,7 @@ public final class LeaseMachine {
         return extensions;
     }
 
-    // The owner of the claim
+    // --- Runs on the owner of the claim
 
     public LeaseState state() {
         if (!context.exists() || !hasLease() || !context.ownsClaim() || context.servesNothing()) {
@@ -117,8 +117,8 @@ public final class LeaseMachine {
     }
 
     /**
-     * Whether the resources are being released under a claim that was given back. While the other claim stood, the
-     * mirrors may have stopped holding writes, so no client may reach them again (I4).
+     * Whether this appliance has got its claim back but is still releasing the resources. Clients must not reach those
+     * resources again, because the mirrors may have stopped holding writes while another appliance had the claim (I4).
      */
     private boolean isStillReleasing() {
         return context.claim().isGivenBack()
@@ -231,7 +231,7 @@ public final class LeaseMachine {
         memory = new LeaseMemory(memory.activeHeardAt(), memory.passUntil(), until);
     }
 
-    // The voters
+    // --- Runs on the voters
 
     /** Restarts the wait for the given appliance's lease to expire, because our next heartbeat may renew that lease. */
     public void onActiveHeard(String appliance) {

@@ -10,7 +10,10 @@ import java.util.Map;
  * @param permitUntil until when a handover permit lets this appliance renew the lease alone
  */
 public record LeaseMemory(Map<String, Long> activeHeardAt, long passUntil, long permitUntil) {
-    /** The key for an appliance that a previous run of this agent may have confirmed. */
+    /**
+     * The key in {@code activeHeardAt} for an unknown appliance, whose lease this agent may have renewed before it
+     * restarted.
+     */
     static final String UNKNOWN = "";
 
     public static LeaseMemory fresh(long nanos) {

@@ -24,12 +24,15 @@ import sfo.protocol.peer.GroupMessage.Beat;
 
 /** Moves each peer between the {@link PeerState}s, and tells the other machines how recent its messages are. */
 public final class LivenessMachine {
-    /** The active appliance is probed after one missed heartbeat, so that the proof falls in the proof window. */
+    /**
+     * The silence after which the active appliance is probed. It is only one missed heartbeat, because a replica counts
+     * as up to date only if its primary is proved down within {@code Timings.PROOF_WINDOW}.
+     */
     private static final long HEARTBEAT_TIMEOUT_MILLIS = 1_300;
 
     /**
-     * How long a silent peer keeps being probed. A running peer that receives nothing from here may be noticed only
-     * this long after its last message.
+     * How long after its last response a peer keeps being probed, even if it appears to be down. It can take this long
+     * to notice a peer that is running but receives nothing from this appliance.
      */
     private static final Duration PROBE_PERIOD = Duration.ofSeconds(10);
 
@@ -55,7 +58,7 @@ public final class LivenessMachine {
         return heartbeat(peer).isPresent() ? PeerState.RESPONDING : PeerState.SILENT;
     }
 
-    // To RESPONDING
+    // --- Transitions to RESPONDING
 
     public void onMessage(String from) {
         memory = memory.withResponse(
@@ -120,7 +123,7 @@ public final class LivenessMachine {
         }
     }
 
-    // To SILENT
+    // --- Transitions to SILENT
 
     /** Stores the last response of each peer that has fallen silent, and returns whether it stored any. */
     public boolean detectSilence() {
@@ -155,7 +158,7 @@ public final class LivenessMachine {
                 .forEach((peer, at) -> memory = memory.withResponse(peer, new PeerResponse(at, before)));
     }
 
-    // To DOWN
+    // --- Transitions to DOWN
 
     public void expectHeartbeat(String peer) {
         if (isWatched(peer)) {
@@ -201,7 +204,7 @@ public final class LivenessMachine {
         }
     }
 
-    // Queries
+    // --- Queries
 
     public Optional<Instant> provedDownAt(String peer) {
         return Optional.ofNullable(context.journal().deaths().get(peer)).filter(at -> !respondedAfter(peer, at));

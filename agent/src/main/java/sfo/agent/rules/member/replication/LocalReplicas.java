@@ -79,7 +79,7 @@ public final class LocalReplicas {
     /** Returns whether a replica has just lost its primary. */
     public boolean onStates(List<MirrorState> states) {
         boolean lost = states.stream().anyMatch(state -> state.sync() == Sync.LOST && !states().contains(state));
-        // A shared disk is never behind, however old its record is.
+        // Leave out shared disks, which are never out of date however old their recorded state is.
         List<MirrorState> replicas = states.stream()
                 .filter(state -> volume(state).map(it -> it.kind().hasReplica()).orElse(true))
                 .toList();

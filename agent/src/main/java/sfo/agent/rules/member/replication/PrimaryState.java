@@ -13,7 +13,7 @@ public enum PrimaryState {
     RESYNCING,
     /** Writes wait for the link to return, or for the vote. */
     BLOCKED,
-    /** Every write reaches the replica, but the standby has not yet reported that it knows. */
+    /** Every write reaches the replica, but the standby has not yet confirmed that its replica is up to date. */
     UNCONFIRMED,
     REPLICATING
 }

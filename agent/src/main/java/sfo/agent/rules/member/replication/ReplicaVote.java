@@ -92,7 +92,7 @@ public final class ReplicaVote {
         }
     }
 
-    // Every voter
+    // --- Runs on every voter
 
     /** Call after the heartbeat's claim has been stored. */
     public void onHeartbeat(Beat beat) {
@@ -102,7 +102,8 @@ public final class ReplicaVote {
                     if (heard.claim().equals(context.claim())) {
                         store(heard, !heard.enforced() && !context.ownsClaim());
                     } else if (context.ownsClaim() && context.claim().outranks(heard.claim())) {
-                        // Other voters' records may still name a standby as up to date.
+                        // The record is from an earlier claim. Store it as outdated, because other voters' records may
+                        // still name a standby as up to date.
                         store(heard.outdated(), !heard.enforced());
                     }
                 });
@@ -128,7 +129,7 @@ public final class ReplicaVote {
         }
     }
 
-    // The owner of the claim
+    // --- Runs on the owner of the claim
 
     /** Called at the end of every decision. */
     public void poll() {
@@ -164,7 +165,8 @@ public final class ReplicaVote {
             return;
         }
         if (primaries.size() < context.definition().mirroredVolumes().size() && enforced) {
-            return; // The states have not been read yet.
+            // Wait until the mirror states of all volumes have been read.
+            return;
         }
         String standby = context.definition().standbyOf(context.self()).orElse("");
         boolean held = enforced
@@ -173,9 +175,8 @@ public final class ReplicaVote {
         if (held && ((isOwn() && record().names(standby)) || confirms(standby, primaries))) {
             issue(standby, true);
         } else if (!held || !record().names(context.self())) {
-            // Mark the standby's replicas as outdated. The receiver of a handover does not while it holds writes,
-            // because
-            // the giver could then no longer take the group back.
+            // Mark the standby's replicas as outdated. The receiver of a handover skips this while it holds writes,
+            // because the giver could then no longer take the group back.
             issue("", enforced);
         }
     }
@@ -276,7 +277,7 @@ public final class ReplicaVote {
 
     /** Ends the links that can never be recorded as current. The following resync creates new links. */
     public void onTick() {
-        // The links to a standby that is shutting down end together instead.
+        // Skip this if the standby is shutting down, because OrderlyStop then ends all links together.
         boolean leaving = liveness.heartbeats().stream().anyMatch(Beat::shuttingDown);
         if (context.isActive() && context.journal().openOperation().isEmpty() && mayWriteAlone() && !leaving) {
             primaries().stream()
@@ -286,7 +287,7 @@ public final class ReplicaVote {
         }
     }
 
-    // A former owner
+    // --- Runs on a former owner
 
     /**
      * Releases the held writes of a superseded owner after a delay. No majority will release them now, and a file

@@ -146,7 +146,7 @@ public final class ReplicationMachine {
         if (!isActive() || newClaim) {
             lossAccepted = false; // --accept-loss applies to one undo only.
         }
-        // A standby is armed too, so that its link holds writes from the start when it receives the group.
+        // Enable the write hold on a standby too, so that it applies as soon as the standby receives the group.
         next.filter(known -> !known.replicas().isNone())
                 .ifPresent(known -> known.group()
                         .mirroredVolumes()
@@ -162,7 +162,7 @@ public final class ReplicationMachine {
         read();
     }
 
-    // The primary
+    // --- Runs on the primary
 
     private void onTick() {
         if (isActive() && !areAllReplicating()) {
@@ -218,7 +218,7 @@ public final class ReplicationMachine {
                         .forEach(peer -> send(peer, message.apply(volume, known.claim()))));
     }
 
-    // The standby
+    // --- Runs on the standby
 
     private boolean isStandbyUnder(Claim claim) {
         return assignment.filter(it -> !it.active() && it.claim().equals(claim)).isPresent();
@@ -286,7 +286,7 @@ public final class ReplicationMachine {
         }
     }
 
-    // Tasks
+    // --- Tasks
 
     private void run(MirrorTask task) {
         if (running.add(key(task))) {
@@ -331,7 +331,7 @@ public final class ReplicationMachine {
         }
     }
 
-    // The local states
+    // --- The local mirror states
 
     private void read() {
         if (reading != ReplicationMemory.Reading.IDLE) {
@@ -363,7 +363,8 @@ public final class ReplicationMachine {
         boolean changed = !states.equals(Optional.of(now));
         states = Optional.of(now);
         if (areAllReplicating()) {
-            lossAccepted = false; // A later divergence needs new consent.
+            // If the replicas diverge again, the operator must accept the loss again.
+            lossAccepted = false;
         }
         if (changed && assignment.isPresent()) {
             effects.add(new MirrorEffect.Publish(now));

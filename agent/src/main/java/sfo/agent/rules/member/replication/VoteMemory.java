@@ -6,7 +6,8 @@ import java.util.Set;
 /**
  * The in-memory state of the replica vote.
  *
- * @param releasing the links that have asked for their release, and can therefore never be recorded as current again
+ * @param releasing the links whose held writes are to be released; these links can never be recorded as up to date
+ *     again
  * @param superseded present once another appliance has claimed the group while this one still has its resources
  */
 public record VoteMemory(Set<String> releasing, Optional<Superseded> superseded) {

@@ -94,7 +94,7 @@ public final class ResumeMachine {
         operation.stage(ResumeState.class).ifPresent(state -> POLL.accept(this, state));
     }
 
-    // Idle
+    // --- Handlers for the Idle state
 
     public void begin(OperatorRequest.Resume request) {
         if (isPaused(request)) {
@@ -104,7 +104,10 @@ public final class ResumeMachine {
         }
     }
 
-    /** Whether clients are paused. An override also applies to a lease that is about to expire. */
+    /**
+     * Whether clients are paused. If the request has an override, a lease that is about to expire also counts as a
+     * pause.
+     */
     private boolean isPaused(OperatorRequest.Resume request) {
         return context.isActive()
                 && (vote.isHolding()
@@ -210,7 +213,7 @@ public final class ResumeMachine {
         }
     }
 
-    // AskingPeers
+    // --- Handlers for the AskingPeers state
 
     private void askPeers() {
         operation.enter(new ResumeState.AskingPeers());
@@ -244,7 +247,7 @@ public final class ResumeMachine {
         } else if (!awaitsVote(request)) {
             String why = "resumed by " + request.by().user();
             if (replicas.highestGeneration() > context.claim().generation()) {
-                // A volume has recorded a handover offer that the journal has lost.
+                // A volume has recorded a handover offer that the journal has lost. Store a claim above that offer.
                 claims.store(claims.next(replicas.highestGeneration()), why);
             }
             if (lease.hasLease() || context.journal().abstains()) {
@@ -257,7 +260,7 @@ public final class ResumeMachine {
         }
     }
 
-    // Unpausing
+    // --- Handlers for the Unpausing state
 
     /** Answers only when the interfaces pass traffic and no write is held. Nothing is restarted for that. */
     private void pollPause() {
@@ -318,7 +321,7 @@ public final class ResumeMachine {
                 : ReasonCode.NO_MAJORITY.blocks("the lease has expired", VoteRules.withoutMajority(context.group()));
     }
 
-    // AwaitingVote
+    // --- Handlers for the AwaitingVote state
 
     /** Returns whether the request must wait for the majority's record (ADR 0011). */
     private boolean awaitsVote(OperatorRequest.Resume request) {
@@ -343,7 +346,7 @@ public final class ResumeMachine {
         }
     }
 
-    // AwaitingHold
+    // --- Handlers for the AwaitingHold state
 
     private void pollHold() {
         if (!isHeld()) {
@@ -369,7 +372,7 @@ public final class ResumeMachine {
                 : Duration.ZERO;
     }
 
-    // AwaitingConfirmation
+    // --- Handlers for the AwaitingConfirmation state
 
     /** Serves again unless another appliance has claimed the group. The operator is answered afterwards (I2). */
     public void onHandoverFailed(SagaState saga, String why) {
@@ -382,11 +385,12 @@ public final class ResumeMachine {
             return;
         }
         if (!saga.isOf(context.me().boot())) {
-            return; // After a reboot, only a confirmation resumes the group (I7).
+            // After a reboot, the group resumes only when the voters confirm the claim (I7).
+            return;
         }
         vote.outdate();
         if (lease.isBound() || isHeld() || !vote.mayWriteAlone()) {
-            // A voter that knows only the former claim may have taken over by now.
+            // Wait for confirmation, because a voter that knows only the former claim may have taken over by now.
             operation.enterAndWait(new ResumeState.AwaitingConfirmation(why));
         } else {
             operation.run(resumeAsAgent(why));
@@ -405,7 +409,7 @@ public final class ResumeMachine {
         }
     }
 
-    // Stopping
+    // --- Handlers for the Stopping state
 
     /** Starts the resources again if this saga released them for a restart, and returns whether it did. */
     public boolean restartAfter(String saga) {
@@ -424,7 +428,7 @@ public final class ResumeMachine {
         return restarts;
     }
 
-    // Running
+    // --- Handlers for the Running state
 
     private String resumeAsAgent(String why) {
         return resume(new Operator(0, "agent", why));
@@ -437,7 +441,8 @@ public final class ResumeMachine {
     /** A failed resume is retried with exponential backoff. */
     public void onResumeEnded(boolean done, String why) {
         if (!done && !context.isPast(memory.retryAt()) && why.equals(memory.lastFailure())) {
-            return; // A saga reports its end again each time that the member's journal fails to store it.
+            // Count this failure only once. A saga repeats its report whenever the member's journal fails to store it.
+            return;
         }
         int failures = done ? 0 : Math.min(memory.failures() + 1, MOST_DOUBLINGS);
         Duration delay = done ? Duration.ZERO : Duration.ofSeconds(5L << failures);
