@@ -126,7 +126,8 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     }
 
     /**
-     * The command to suggest. A standby repeats the active appliance's advice only if it is a move, which it can run.
+     * The command to suggest. A standby repeats the active appliance's advice only if the advice is a move, because a
+     * move can be started from the standby.
      */
     private static String remedy(Observation seen, Views.GroupView group) {
         return group.health()
@@ -377,8 +378,9 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     }
 
     /**
-     * The operations that have ended since {@code known}, by ID. An undo or move ends the same saga a second time. A
-     * reboot or a higher claim does too, but is not reported, because it is not a result of the original operation.
+     * Returns a notice for each operation that has newly ended. {@code known} holds the end times seen so far, by saga
+     * ID. An undo or a move ends a saga a second time, and is reported. A second end that is caused by a reboot or a
+     * higher claim is not reported, because it is not a result of the original operation.
      */
     public static List<Notice> ended(Observation seen, Map<String, Instant> known, Instant agentStarted) {
         return seen.operations().stream()
@@ -399,7 +401,8 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 : saga.state().equals("DONE")
                         ? "succeeded"
                         : left ? "ended on this appliance" : "was rolled back or stopped";
-        // The appliance that serves afterwards reports the outcome of an undo or move, as a handover or a resume.
+        // Give no details for an undo or a move. The appliance that serves the group afterwards reports the outcome, as
+        // a handover or a resume.
         String detail =
                 left ? "" : "Started by " + saga.operator() + (saga.reason().isEmpty() ? "." : ": " + saga.reason());
         List<String> failed = saga.steps().stream()

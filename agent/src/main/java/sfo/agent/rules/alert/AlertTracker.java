@@ -30,7 +30,10 @@ public record AlertTracker(Map<String, Entry> entries) {
 
     public record Result(AlertTracker next, List<Notice> notices) {}
 
-    /** Restores the alerts that were active when the agent stopped. They are not sent again, but they clear. */
+    /**
+     * Restores the alerts that were active when the agent stopped. They are not sent again, but a notice is sent when
+     * they clear.
+     */
     public static AlertTracker of(List<ActiveAlert> active, long now) {
         Map<String, Entry> entries = new LinkedHashMap<>();
         active.forEach(a -> entries.put(

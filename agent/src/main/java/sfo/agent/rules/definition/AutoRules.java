@@ -276,7 +276,7 @@ public final class AutoRules {
                                 + "; after fixing the cause, run: sfo auto run " + group + " " + service.name()));
     }
 
-    /** A service whose runs are not known here, or not yet. */
+    /** The view of a service whose run history is not available on this appliance. */
     public static Views.ServiceView unknown(String group, AutoService service, Views.ServiceState state) {
         return new Views.ServiceView(group, service, state, Optional.empty(), List.of());
     }

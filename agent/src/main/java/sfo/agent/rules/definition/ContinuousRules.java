@@ -9,7 +9,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Share;
 
-/** Refuses shares whose handles Samba could not keep, whichever change brings that about. */
+/** Refuses any change after which Samba could not preserve the file handles of a continuously available share. */
 final class ContinuousRules {
     private ContinuousRules() {}
 

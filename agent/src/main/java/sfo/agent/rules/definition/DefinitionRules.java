@@ -295,8 +295,8 @@ public final class DefinitionRules {
                     "an appliance that is not a witness; first run: sfo group set " + d.name() + " --no-witness " + in);
         }
         needKnownParts(d, c);
-        // An inherited device name may denote any disk. It is accepted as in earlier releases, but a spare's is never
-        // erased.
+        // A new member without its own device names inherits them, as in earlier releases. An inherited name may refer
+        // to any disk, so refuse to wipe it on a member that is added as a spare.
         String missing = backingOptions(d, c);
         if (!missing.isEmpty() && c.wipe() && c.out().isEmpty()) {
             throw new Invalid("member", in, "a block device on " + in + " for each DRBD volume; add:" + missing);

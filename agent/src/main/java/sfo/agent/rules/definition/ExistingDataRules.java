@@ -38,7 +38,8 @@ public final class ExistingDataRules {
                             + " is an older release, which cannot import a pool that was created on a block device",
                     "upgrade the agent on " + peer);
         }
-        // The peer would mistake a leftover replica for this volume's, and a failover could promote its unrelated data.
+        // Refuse if the peer has a leftover replica with the same name. It would be mistaken for this volume's replica,
+        // and a failover could promote its unrelated data.
         boolean leftOver = mirrors.get().found().stream()
                 .anyMatch(found -> found.name().equals(StorageView.MIRROR + group + "/" + volume)
                         && !found.state().endsWith(", new"));

@@ -146,7 +146,8 @@ public final class InterfaceRules {
         String member = survey.appliance();
         Nic nic = Objects.requireNonNull(group.interfaces().get(0).nics().get(member));
         Nic old = was.nics().getOrDefault(member, nic);
-        // The saga has one checkpoint per interface, so it could return only one of two spare NICs to the host.
+        // Refuse this change on the active appliance. The saga has one checkpoint per interface, so it could return
+        // only one of two spare NICs to the host.
         if (serves && (nic.use() == Nic.Use.SPARE || old.use() == Nic.Use.SPARE)) {
             return List.of(ReasonCode.NIC_UNUSABLE.blocks(
                     member + " is serving the group, and only a standby can change to or from a spare NIC",

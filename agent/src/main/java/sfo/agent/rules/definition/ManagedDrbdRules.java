@@ -89,8 +89,9 @@ public final class ManagedDrbdRules {
     }
 
     /**
-     * Why these members' disks cannot form one resource. DRBD passes requests on unchanged, so a disk with larger sectors fails
-     * the smaller ones, and cannot mount a file system that was made for them.
+     * Why these members' disks cannot form one resource. DRBD passes requests on unchanged, so a disk with larger
+     * sectors rejects requests for smaller sectors, and a file system made for smaller sectors cannot be mounted from
+     * it.
      */
     public static Optional<Reason> mixedSectors(String volume, Map<String, ManagedDrbd.Survey> surveys) {
         Map<String, Integer> sizes = new TreeMap<>();

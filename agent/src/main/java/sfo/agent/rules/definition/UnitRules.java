@@ -42,7 +42,7 @@ public final class UnitRules {
                 group.units().stream().filter(other -> !other.equals(unit)).toList());
     }
 
-    /** The units that a serving plan has started, and the defined ones that it leaves out because they are skipped. */
+    /** The units that the serving plan has started, plus the group's skipped units. */
     public static List<String> served(GroupDefinition group, Plan plan, List<String> skipped) {
         List<String> started = plan.steps().stream()
                 .flatMap(step ->

@@ -107,7 +107,8 @@ public final class GroupRules {
         if (permitted
                 && beat.claim().compareTo(permit) > 0
                 && beat.claim().appliance().equals(self)
-                // A receiver that is not standing by may have opened, and may still be releasing the group.
+                // Wait until the receiver stands by. Until then, it may have opened its interfaces and still be
+                // releasing the group.
                 && beat.standingBy()) {
             all.add(new Conclusion.PermitUnused());
         }
@@ -126,7 +127,7 @@ public final class GroupRules {
                 && beat.claim().equals(highest)
                 // A newer definition must be fetched first.
                 && beat.definitionVersion() <= state.version()
-                // The peer may know the claim and still be releasing the group.
+                // The peer must be standing by: it may know the claim and still be releasing the group.
                 && beat.standingBy()
                 && !beat.abstains()
                 && toldOfEveryVolume(state, beat)
@@ -165,8 +166,8 @@ public final class GroupRules {
     }
 
     /**
-     * Whether the open handover of this appliance offered the claim. It must not be stored before the outcome is known:
-     * repeated in a heartbeat, it would look like a confirmation to the receiver.
+     * Whether this appliance offered the claim in a handover that is still open. The claim must not be stored before
+     * the outcome is known, because heartbeats would then carry it and the receiver would take that as a confirmation.
      */
     public static boolean isOwnOffer(GroupState state, Claim claim) {
         return state.openOperation()
@@ -242,7 +243,8 @@ public final class GroupRules {
     private static int confirming(GroupState state) {
         return state.definition().stream()
                 .flatMap(d -> d.electorates().stream()
-                        // A silent member may have a shared disk mounted under a claim that is not known here.
+                        // With a shared disk, require every voter. A silent member may have the disk mounted under a
+                        // claim that is not known here.
                         .map(voters -> d.sharedVolume().isPresent() ? voters.size() : majority(voters.size())))
                 .mapToInt(Integer::intValue)
                 .max()
@@ -258,7 +260,10 @@ public final class GroupRules {
         return isMajority(group, those) ? those.size() : 0;
     }
 
-    /** Whether these are a majority. While the voters change, they must be one of both the old and the new voters. */
+    /**
+     * Whether the given appliances are a majority of the voters. During a change of the voters, they must be a majority
+     * of both the old and the new set.
+     */
     public static boolean isMajority(GroupDefinition group, Set<String> those) {
         return group.electorates().stream().allMatch(voters -> among(voters, those) >= majority(voters.size()));
     }
@@ -268,7 +273,10 @@ public final class GroupRules {
         return voters <= 2 ? 1 : majority(voters);
     }
 
-    /** Whether these votes make a claim valid. While the voters change, they must do so under both settings. */
+    /**
+     * Whether these votes make a claim valid. During a change of the voters, the votes must suffice under both the old
+     * and the new settings.
+     */
     public static boolean suffice(GroupDefinition group, Set<String> those) {
         return group.electorates().stream().allMatch(voters -> among(voters, those) >= needed(voters.size()));
     }

@@ -30,13 +30,13 @@ public final class GroupViews {
     /**
      * A member's current knowledge of its group.
      *
-     * @param heard members that are heard
-     * @param broken what is wrong with what is served
-     * @param waiting what it waits for; empty if nothing
-     * @param replicas the mirror states in the last heartbeat of each member that is heard
+     * @param heard the members whose heartbeats are arriving
+     * @param broken the problems with the served resources
+     * @param waiting what this member is waiting for; empty if nothing
+     * @param replicas the mirror states in the last heartbeat of each responding member
      * @param notes why automatic failover would not run, or a failover would have to wait
-     * @param health the last report of this appliance, and of each member that is heard
-     * @param abstaining the voters that are heard, but confirm nothing at present
+     * @param health the last health report of this appliance and of each responding member
+     * @param abstaining the voters that respond, but currently confirm no claim
      */
     public record Known(
             sfo.agent.rules.group.GroupState state,
@@ -99,7 +99,7 @@ public final class GroupViews {
                 ? k.saga().filter(s -> s.opened().isPresent()).map(SagaViews::view)
                 : Optional.empty();
 
-        // A grace period is a normal part of a start.
+        // An NFS grace period does not degrade the group, because it is a normal part of a start.
         GroupState state = state(
                 k,
                 definition,
@@ -111,7 +111,7 @@ public final class GroupViews {
                 definition,
                 state,
                 k.state().claim(),
-                // During a handover, the group is released or about to be.
+                // Do not report the group as served during a handover, which is releasing it.
                 holds && k.state().openOperation().isEmpty(),
                 lost(k)
                         ? "for an operator: the journal was repaired and has no record of operation "

@@ -128,7 +128,7 @@ public final class PassedChecks {
             return;
         }
         add(Area.BACKUP, self + " has a valid backup of " + active);
-        // Account numbers are compared with those in the backup.
+        // The account check needs a valid backup, because it compares the local IDs with those in the backup.
         if (isClean(Area.BACKUP) && !AccountRules.named(List.of(group)).isEmpty()) {
             add(Area.ACCOUNTS, "the users and groups that shares name exist on " + self);
         }

@@ -42,7 +42,7 @@ public final class SurveyRules {
             if (own || active) {
                 List<Reason> missing = Prerequisites.toFailOver(group, survey, active ? self : "");
                 if (own && missing.stream().anyMatch(reason -> reason.weight() == Weight.BLOCKS)) {
-                    // The survey covers more plugins than the assessment, and replaces its finding.
+                    // Replace the assessment's finding about missing tools, because the survey covers more plugins.
                     reasons.removeIf(ReasonCode.ADAPTER_LACKS::isOf);
                 }
                 missing.forEach(
@@ -63,7 +63,8 @@ public final class SurveyRules {
                 ofNics(group.withInterfaces(shared), survey).forEach(reason -> reasons.add(notBlocking(reason)));
             }
         }
-        // A standby can take over without an answer from its peers, one of which may have just failed.
+        // Only the active appliance reports peers that did not answer. A standby can take over without their answers,
+        // and one of them may have just failed.
         asked.stream()
                 .filter(member -> active || member.equals(self))
                 .filter(member ->

@@ -57,7 +57,7 @@ public final class VoterRules {
                 "start " + missing + ", or check the status there");
     }
 
-    /** Why clients would be stopped while {@code member} is down, although it is only a standby by then. */
+    /** Warns if stopping {@code member} would interrupt clients even after the group has moved away from it. */
     public static List<Reason> outagesWithout(GroupViews.Known known, String self, String member) {
         GroupDefinition group = known.state().definition().orElseThrow();
         List<Reason> reasons = new ArrayList<>(MaintenanceRules.outages(group, member));

@@ -27,7 +27,8 @@ public final class CessionRules {
     public static Optional<Reason> against(
             GroupDefinition group, List<MirrorState> own, Set<String> failed, Beat standby, boolean recorded) {
         return group.mirroredVolumes().stream()
-                // A failed volume cannot send what it has acknowledged ahead of its replica.
+                // With asynchronous or snapshot replication, a failed volume counts as incomplete, because it can no
+                // longer send the writes that its replica lacks.
                 .filter(volume ->
                         (failed.contains(volume.name()) && (volume.mirrorsAsynchronously() || volume.bySnapshots()))
                                 || !isComplete(volume, own, standby.mirrors(), recorded))

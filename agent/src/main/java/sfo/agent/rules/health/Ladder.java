@@ -44,7 +44,8 @@ public final class Ladder {
         Rung rung = switch (fault.kind()) {
             case DISK, DETACHED, MEDIA, LINK -> Rung.HAND_OVER;
             case DAEMON, SERVER -> repairs < MOST_REPAIRS ? Rung.REPAIR : Rung.HAND_OVER;
-            // A file system that hangs above working storage is frozen, and cannot be unmounted.
+            // If a file system hangs although its storage works, it is frozen. Neither repair nor hand over, because it
+            // cannot be unmounted.
             case VOLUME -> fault.hangs() ? Rung.STOP : repairs < MOST_REPAIRS ? Rung.REPAIR : Rung.HAND_OVER;
             case DAMAGE, ERRORS, STORAGE, UNWRITABLE, UNKNOWN, OTHER -> Rung.STOP;
         };

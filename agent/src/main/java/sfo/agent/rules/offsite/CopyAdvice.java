@@ -17,7 +17,10 @@ import sfo.protocol.model.ReasonCode;
 public final class CopyAdvice {
     private CopyAdvice() {}
 
-    /** The findings of {@code sfo check}. There are none while an older agent would refuse the remedy. */
+    /**
+     * The findings for {@code sfo check}. Empty if any agent is too old for the copy options that the findings would
+     * suggest.
+     */
     public static List<Reason> forCheck(GroupDefinition group, List<Views.SurveyView> surveys) {
         return surveys.stream().allMatch(survey -> survey.supports(Feature.COPY_OPTIONS))
                 ? group.services().stream()

@@ -30,7 +30,8 @@ public record CopySet(List<CopyManifest> copies) {
     /** Whether the copy belongs to an earlier volume, or to another group of the same name. */
     public boolean isForeign(CopyManifest other) {
         return copies.stream().anyMatch(copy -> {
-            // The newer copy's volume may have been created again since the older copy was taken.
+            // Compare the IDs of the older copy's volume. The newer copy's volume may have been recreated since the
+            // older copy was taken.
             String volume = (copy.takenAt().isBefore(other.takenAt()) ? copy : other)
                     .service()
                     .volume();

@@ -51,7 +51,7 @@ public final class AccountRules {
                 while (names.find()) {
                     String name = names.group(2) == null ? names.group(3) : names.group(2);
                     boolean isGroup = !names.group(1).isEmpty() || key.equals("force group");
-                    // Domain accounts get their IDs from their SIDs, so they are equal on every appliance.
+                    // Skip domain accounts. Their IDs are derived from their SIDs, and so are equal on every appliance.
                     boolean ofDomain = group.domain().isPresent() && name.contains("\\");
                     if (!ofDomain && !name.contains("%")) { // % starts a Samba macro.
                         by.computeIfAbsent((isGroup ? "group " : "user ") + name, account -> new TreeSet<>())

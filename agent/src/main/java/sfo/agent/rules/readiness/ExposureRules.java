@@ -77,7 +77,8 @@ public final class ExposureRules {
                     rules.isEmpty()
                             ? share.readOnly()
                             : rules.stream().noneMatch(rule -> rule.settings().containsValue("RW")),
-                    // With both lists, Samba admits the clients that are on neither.
+                    // Treat a share with "hosts deny" as open to all, because Samba then also admits clients that are
+                    // not in "hosts allow".
                     options.containsKey("hosts deny") || clients.contains("*") ? List.of() : clients,
                     options);
         }
@@ -87,7 +88,8 @@ public final class ExposureRules {
         }
 
         Optional<String> exceeds(Access other) {
-            // A writable share for fewer clients, beside a read-only one, is deliberate.
+            // Do not warn if the writable share admits fewer clients than the read-only share. That setup is
+            // deliberate.
             boolean writes =
                     !readOnly && other.readOnly && other.admitsMore(this).isEmpty();
             return admitsMore(other).or(() -> writes ? Optional.of("to writes") : Optional.empty());
@@ -136,7 +138,7 @@ public final class ExposureRules {
     }
 
     private static boolean contains(String network, String client) {
-        // Names are not resolved here, so a name contains only itself.
+        // Host names are not resolved here, so a name matches only the same name.
         return network.equals(client)
                 || network(network)
                         .flatMap(outer -> network(client).map(outer::contains))

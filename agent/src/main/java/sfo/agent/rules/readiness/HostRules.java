@@ -46,7 +46,7 @@ public final class HostRules {
             return unusable(
                     subject + " is not spare: " + nic.use(), "remove the NIC from the host's network configuration");
         }
-        // Embedded hosts report no MTU, and can serve without a carrier.
+        // Skip the carrier check on embedded hosts, which report no MTU and can serve without a carrier.
         return !spare && !nic.carrier() && nic.mtu() > 0
                 ? unusable(
                         subject + " is down or has no carrier",

@@ -28,8 +28,8 @@ public final class LivenessRules {
     private LivenessRules() {}
 
     /**
-     * Whether a failover may use the silence that a probe has found, instead of probing again. An appliance that returns just
-     * after a probe is not noticed either way; the plan's check for a duplicate address follows in both cases.
+     * Whether a probe that found silence is recent enough for a failover to reuse. Even a new probe would miss an
+     * appliance that returns just afterwards, and the plan checks for a duplicate address in either case.
      *
      * @param began when the probe started, by the monotonic clock
      */
@@ -78,8 +78,8 @@ public final class LivenessRules {
     }
 
     /**
-     * Adds the evidence that other members relayed. That is ignored once the appliance is known to be off, because it
-     * may be older.
+     * Adds the evidence that other members relayed. Adds nothing once the appliance is known to be off, because the
+     * relayed evidence may predate the power-off.
      *
      * @param now by the monotonic clock
      */

@@ -6,7 +6,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import sfo.protocol.model.Share;
 
-/** Finds the shares whose files the other protocol reaches too. Neither server sees the other's changes to them. */
+/**
+ * Finds the shares whose files are reachable over both SMB and NFS. Neither server notices the changes that the other
+ * server makes to these files.
+ */
 public final class MixedShares {
     private MixedShares() {}
 

@@ -18,7 +18,7 @@ import sfo.protocol.model.Volume;
 
 /** The Debian packages of each plugin, and which of them must stay installed. */
 public final class PluginPackages {
-    /** Stands for the plugins of a typical group. It is the name of the original plugin. */
+    /** An alias for the plugins that a typical group needs. The name is that of the original plugin. */
     public static final String TYPICAL = "simple-failover";
 
     private static final String FENCE = "FenceAgents";

@@ -222,8 +222,8 @@ public final class ReadinessRules {
     }
 
     /**
-     * Reports a primary that announced that it is standalone before the replica noticed, which can take DRBD's
-     * ping-int.
+     * Reports a replica as behind if its primary has announced that it is standalone. The replica itself may not notice
+     * the lost link until DRBD's ping interval (ping-int) has passed.
      */
     private static List<Reason> unnoticed(Input in, Volume volume) {
         return in.said().stream()

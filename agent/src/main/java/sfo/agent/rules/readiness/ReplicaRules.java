@@ -39,8 +39,8 @@ public final class ReplicaRules {
     }
 
     /**
-     * Whether a replica of the built-in mirror is outdated although it is on the primary's current link. Its backing has been
-     * changed, and the next link compares the copies.
+     * Whether a replica of the built-in mirror is outdated although it is on the primary's current link. This means
+     * that the replica's backing was changed. A new link is needed, because connecting compares the copies.
      */
     public static boolean needsNewLink(Volume volume, MirrorState primary, List<MirrorState> reported) {
         return volume.kind() instanceof VolumeKind.BuiltIn
@@ -125,7 +125,10 @@ public final class ReplicaRules {
                         && !volume.backing().getOrDefault(member, "").isEmpty());
     }
 
-    /** The time of the replicas' loss can no longer be compared with the time at which {@code from} is found down. */
+    /**
+     * The finding that the replicas may be out of date. After a reboot or a clock change, this appliance cannot prove
+     * that {@code from} went down at the moment when replication stopped.
+     */
     public static Reason lossTimeUnknown(String group, String from) {
         return ReasonCode.MIRROR_BEHIND.lossy(
                 "this appliance was rebooted or its clock was set back after replication stopped, so there is no proof that "

@@ -55,9 +55,10 @@ public final class UndoRules {
     }
 
     /**
-     * The mirrors that are not running, and for which an undo might wait in vain.
+     * Reports the mirrors that are not running, for which an undo might wait in vain.
      *
-     * @param home the states on the appliance that is to take over; a diverged replica waits for the undo itself
+     * @param home the mirror states on the appliance that is to take over. A diverged replica there is not reported,
+     *     because its resync starts only with the undo
      */
     public static List<Reason> idleMirrors(List<MirrorState> mine, List<MirrorState> home, Set<String> disabled) {
         return mine.stream()

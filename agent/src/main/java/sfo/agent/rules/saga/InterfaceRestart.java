@@ -11,11 +11,11 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /**
- * Extends an {@link Adjustment} for interfaces whose addresses, routes or NIC change. Such an interface closes first, so
- * that it cannot answer its own duplicate-address check, and opens last (I6). Its lease is created again, because the
- * lease is bound to the device and a new NIC means a new device (I1).
+ * Extends an {@link Adjustment} for interfaces whose addresses, routes or NIC change. Such an interface closes first,
+ * so that it cannot answer its own duplicate-address check, and opens last (I6). Its lease is created again, because
+ * the lease is bound to the device and a new NIC means a new device (I1).
  *
- * @param close the steps to revert, to nothing, before any step is applied
+ * @param close the steps whose resources are removed before any step is applied
  * @param apply replaces {@link Adjustment#apply}
  */
 public record InterfaceRestart(List<Step> close, List<Step> apply) {

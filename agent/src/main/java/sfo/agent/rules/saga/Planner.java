@@ -194,7 +194,8 @@ public final class Planner {
                 Phase.STORAGE,
                 fileSystem(group, volume, mountPoint(in, volume.name()), in.claim()),
                 List.of(last),
-                // With multihost, ZFS first checks for another host's activity, which takes about a minute by default.
+                // Allow longer for a pool. With multihost, ZFS first checks for another host's activity, which takes
+                // about a minute by default.
                 volume.hasPool() ? 180_000 : 60_000);
     }
 
@@ -246,7 +247,8 @@ public final class Planner {
                     in.group().byKernel().contains(KernelServer.NFS),
                     settings,
                     MixedShares.among(nfs, smb));
-            // The grace period begins with the server, so it must not run out while the address waits for a slow unit.
+            // Start the NFS server after the units. Its grace period begins when it starts, and could otherwise run out
+            // while a slow unit keeps the address down.
             String started = add(steps, "servers.nfs", Phase.SERVERS, server, join(base, units), 30_000);
             Resource asked = new Resource.AnsweringShares(group, nfs, address);
             answering.add(add(steps, "verify.nfs", Phase.VERIFY, asked, List.of(started), 30_000));
@@ -265,7 +267,7 @@ public final class Planner {
     private static List<String> units(Input in, List<String> base, List<Step> steps) {
         List<String> last = List.of();
         for (String unit : in.group().units()) {
-            // systemd's default limit for a start or stop is 90 s.
+            // The step's timeout exceeds systemd's default limit of 90 s for a start or stop.
             last = List.of(add(
                     steps,
                     "servers.unit." + unit,

@@ -70,9 +70,9 @@ public final class RepairRules {
     /**
      * The steps of one repair.
      *
-     * @param stop reverted in this order
-     * @param check a mount whose file system is checked after that
-     * @param start then applied in this order, unless they hold
+     * @param stop the steps to revert first, in order
+     * @param check the mount whose file system is checked next
+     * @param start the steps to apply last, in order, unless they are already in effect
      */
     public record Sequence(List<Step> stop, Optional<Step> check, List<Step> start) {}
 

@@ -168,7 +168,8 @@ public final class SagaRules {
             if (in.sameBoot()) {
                 t.act(new SagaEffect.AdjustBack("the agent was restarted"));
             } else {
-                // The reboot removed all resources. Restoring the previous plan would serve without a confirmed claim.
+                // Do not restore the previous plan. The reboot removed all resources, and starting them again would
+                // serve the group without a confirmed claim.
                 t.store(n -> new SagaEvent.AdjustEnded(n, false, "this appliance rebooted", t.now()));
             }
         }
@@ -185,9 +186,8 @@ public final class SagaRules {
         }
         if (state.back() || !in.sameBoot()) {
             state.marked(Mark.UNDOING).forEach(step -> t.act(new SagaEffect.Revert(step, 0)));
-            // Start the rollback before marking the interrupted steps as failed. That event records whether an
-            // interface
-            // was being opened.
+            // Start the rollback before marking the interrupted steps as failed, because the rollback's event records
+            // whether an interface was being opened.
             if (!state.back()) {
                 t.turnBack("this appliance rebooted during the operation");
             }

@@ -101,7 +101,8 @@ public record SagaState(
      * a lost journal can leave such resources behind.
      */
     public Facts goesBackTo(Step step) {
-        // Only a planned handover can be given up if a volume is busy. Any other release must complete.
+        // Force the unmount, except in a planned handover without --force. A handover can be abandoned if a volume is
+        // busy, but any other release must complete.
         boolean force = undo.map(SagaEvent.UndoRequested::force).orElse(true);
         return force && ShutdownRules.isFileSystem(step) ? released(step).withForcedUnmount() : released(step);
     }

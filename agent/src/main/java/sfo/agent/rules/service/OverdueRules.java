@@ -24,7 +24,7 @@ public final class OverdueRules {
 
     private OverdueRules() {}
 
-    /** @param command one that the active appliance accepts in the service's present state */
+    /** @param command the command to suggest, which the active appliance accepts in the service's current state */
     public record Overdue(String summary, String detail, String command) {
         public Reason reason() {
             return ReasonCode.AUTO_OVERDUE.warns(summary + ". " + detail, "run: " + command);
@@ -34,7 +34,8 @@ public final class OverdueRules {
     /** Adds the last success and the deadline to the view of a service whose group is served here. */
     public static ServiceView withDeadline(ServiceView view, Instant now) {
         AutoService service = view.service();
-        // A service that is created again inherits the history of its name, possibly for another task.
+        // Count only runs of the current task. A recreated service inherits the history stored under its name, which
+        // may be from a different task.
         Optional<ServiceRun> success = view.runs().stream()
                 .filter(run -> run.outcome() == ServiceRun.Outcome.DONE)
                 .filter(run -> run.task().isEmpty() || run.task().equals(ServiceRun.taskOf(service)))

@@ -115,7 +115,8 @@ public record SnapshotCosts(GroupDefinition group, AutoService service) {
                                 .map(its -> growth(other, its))
                                 .stream())
                 .reduce(0.0, Double::sum);
-        // A snapshot is taken before the oldest is deleted, and even a clone starts only with room for a full copy.
+        // Add room for one more full copy. A new snapshot is taken before the oldest is deleted, and even a clone
+        // starts only if a full copy would fit.
         double needed = ofOthers + growth(service, space) + size;
         if (needed <= space.freeBytes()) {
             return Optional.empty();
