@@ -56,7 +56,7 @@ final class BackupIndex {
         return BackupRules.newestGood(of(appliance));
     }
 
-    /** @throws BadBackup with the available numbers, if no valid backup has this one */
+    /** @throws BadBackup if no valid backup has this sequence number; the message lists the available numbers */
     BackupRef find(String appliance, long sequence) throws BadBackup {
         return of(appliance).stream()
                 .filter(k -> k.good() && k.ref().sequence() == sequence)

@@ -194,7 +194,7 @@ final class BackupSender extends AbstractBehavior<BackupSender.Command> {
             producer = startProducer();
         }
         if (!inFlight && supply.isEmpty() && since(sentAt).compareTo(pace.silent()) > 0) {
-            // The reply to our offer was lost.
+            // Assume that the reply to our offer was lost, and offer the backup again.
             offered = Optional.empty();
         }
         return pump();

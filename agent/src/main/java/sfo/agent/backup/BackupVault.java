@@ -225,13 +225,13 @@ final class BackupVault {
                 Optional<Inventory> inventory = Optional.of(load(ref).inventory());
                 return new Backups.Found(Optional.of(ref), choice.age(), inventory, choice.reasons());
             } catch (BadBackup | IOException e) {
-                // load has marked this backup as damaged. The next older one may be valid.
+                // load() has marked this backup as damaged. The next older one may be valid.
                 LOG.warn("cannot use config backup {}: {}", ref, e.getMessage());
             }
         }
     }
 
-    /** See {@link Backups.Hold}; it survives a restart. */
+    /** Protects a backup from deletion, even across restarts. See {@link Backups.Hold}. */
     BackupRef hold(String saga, BackupRef ref) throws IOException, BadBackup {
         loadIfKept(ref);
         store.hold(saga, ref);
@@ -297,7 +297,7 @@ final class BackupVault {
                 BackupParts.split(loaded.backup().payload(), loaded.header().parts())
                         .forEach(part -> texts.put(BackupParts.sha256(part), part));
             } catch (BadBackup e) {
-                // load has set it aside and reported it. Try the next older backup.
+                // load() has set the damaged backup aside and reported it. Try the next older backup.
                 newest = index.newestGood(appliance);
             }
         }

@@ -102,7 +102,8 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     /**
      * @param ref empty if no backup is usable for a failover
-     * @param reasons why there is none; or warnings that it is old, from an earlier epoch, or older than a damaged one
+     * @param reasons why no backup is usable; otherwise, warnings that the chosen backup is old, is from an earlier
+     *     epoch, or is older than a damaged backup
      */
     public record Found(
             Optional<BackupRef> ref, Optional<Duration> age, Optional<Inventory> inventory, List<Reason> reasons) {}

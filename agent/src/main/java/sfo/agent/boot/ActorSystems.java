@@ -153,9 +153,9 @@ final class ActorSystems implements AutoCloseable {
     }
 
     /**
-     * Artery waits without a limit for its streams to end, and one to a peer that has quarantined this system may take
-     * as long as TCP does: a quarter of an hour (akka-core#30326; Pekko bounded it in pekko#3317). Stopping their
-     * supervisor aborts them.
+     * Aborts Artery's streams by stopping their supervisor. At shutdown, Artery waits for its streams without a time
+     * limit. A stream to a peer that has quarantined this system can last until TCP gives up, after a quarter of an
+     * hour (akka-core#30326; Pekko added a limit in pekko#3317).
      */
     private void endStreams(ActorSystem<Void> ending) {
         if (ending == system) {

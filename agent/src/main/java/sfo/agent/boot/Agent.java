@@ -306,8 +306,8 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         return system().map(
                         now -> AskPattern.ask(membership(), Membership.Get::new, Duration.ofSeconds(2), now.scheduler())
                                 .toCompletableFuture()
-                                // The ask's own timeout never fires if the actor system terminates, because its
-                                // scheduler stops too.
+                                // Add a second timeout. The ask's own timeout never fires if the actor system
+                                // terminates, because the scheduler stops too.
                                 .orTimeout(3, TimeUnit.SECONDS))
                 .orElseGet(() ->
                         CompletableFuture.failedFuture(new IllegalStateException("the actor system is restarting")));

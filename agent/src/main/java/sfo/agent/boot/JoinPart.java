@@ -13,7 +13,10 @@ import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
 import sfo.config.load.Settings;
 
-/** Exchanges introductions with the peers and, where the CA's key is, redeems tokens and renews certificates. */
+/**
+ * Exchanges introductions with the peers. On the appliance that has the CA's key, it also redeems join tokens and
+ * renews certificates.
+ */
 final class JoinPart implements Part {
     private final List<PeerEndpoint<?>> endpoints = new ArrayList<>();
     private Optional<JoinService> service = Optional.empty();

@@ -34,7 +34,7 @@ final class Parts {
         Monitor monitor = new Monitor(settings);
         SettingsSync sync = new SettingsSync(settings.data());
         ActionLog actions = new ActionLog(settings.data());
-        // One instance, because operations remember what is in progress.
+        // All parts share one Operations instance, because it tracks the operations in progress.
         Map<AgentContext, Operations> shared = new HashMap<>();
         Function<AgentContext, Supplier<Operations>> operations = agent -> {
             Operations local = shared.computeIfAbsent(

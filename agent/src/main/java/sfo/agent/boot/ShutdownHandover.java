@@ -25,8 +25,9 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 
 /**
- * Moves the groups that have automatic failover away when the operating system shuts down. The standby would take them
- * over anyway, but later, and as a failover that counts towards its limit. A group that stays is stopped as usual.
+ * When the operating system shuts down, moves each group that has automatic failover to its standby. The standby would
+ * take over anyway, but later, and that would count towards the limit on automatic failovers. A group that is not moved
+ * is stopped as usual.
  */
 final class ShutdownHandover implements Part {
     private static final Logger LOG = LoggerFactory.getLogger(ShutdownHandover.class);

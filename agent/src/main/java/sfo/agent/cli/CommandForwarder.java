@@ -31,7 +31,10 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.peer.ForwardedCommand;
 
-/** Runs an operator's command here, or on the appliance that {@link ForwardingRoute} names while it relays the console. */
+/**
+ * Runs an operator's command locally, or forwards it to the appliance that {@link ForwardingRoute} selects and relays
+ * its output and prompts.
+ */
 public final class CommandForwarder {
     private static final Logger LOG = LoggerFactory.getLogger(CommandForwarder.class);
     private static final Duration PATIENCE = Duration.ofSeconds(20);

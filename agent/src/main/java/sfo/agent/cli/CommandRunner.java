@@ -106,7 +106,7 @@ public final class CommandRunner {
         List<Reason> reasons = new ArrayList<>();
         words.setExecutionExceptionHandler((e, line, parsed) -> {
             if (e instanceof Console.Gone gone) {
-                // picocli swallows what a handler throws
+                // Rethrow this later, because picocli swallows exceptions from a handler.
                 left.add(gone);
                 return ExitCode.DONE.code();
             }

@@ -105,7 +105,7 @@ final class ForwardedConsole implements Console {
 
     private synchronized void add(Kind kind, String text) {
         if (!text.isEmpty() || kind == Kind.LIVE || kind == Kind.ASK || kind == Kind.ASK_SECRET) {
-            // Messages name the operator's file instead of its copy.
+            // Strip the directory of the copies, so that messages show the operator's original file paths.
             events.add(new Event(kind, text.replace(copies.toString(), "")));
             notifyAll();
         }

@@ -89,7 +89,7 @@ final class ForwardingRoute {
             Optional<String> appliance = parsed.commandSpec().name().equals("apply")
                     ? StandaloneFile.read(session.console.file(names.get(0)), file -> forFile(file, status))
                     : active(group -> isNamed(group, parsed.commandSpec().qualifiedName(), names), status);
-            // Some changes are made on the standby while the active appliance is down, and must not wait for it.
+            // Do not forward to an appliance that is down. Some changes can then be made on the standby.
             return appliance.filter(name -> status.members().stream()
                     .anyMatch(member ->
                             member.appliance().equals(name) && !member.self() && !SILENT.contains(member.state())));

@@ -32,7 +32,7 @@ final class HelpCommand implements Runnable {
 
     @Override
     public void run() {
-        // the tree that parsed this request may contain only this command
+        // Build the full command tree. The tree that parsed this request may contain only the help command.
         CommandLine command = CommandRunner.tree(spec.usageMessage().width(), verb -> {});
         for (String name : Aliases.rewrite(names)) {
             if (command.getSubcommands().isEmpty()) {

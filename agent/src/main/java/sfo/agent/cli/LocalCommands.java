@@ -88,7 +88,7 @@ public final class LocalCommands implements Console {
 
     @Override
     public void onDetach(String text) {
-        // Ctrl-C ends this process, and nothing continues elsewhere.
+        // No message is needed, because Ctrl-C ends the command along with this process.
     }
 
     @Override

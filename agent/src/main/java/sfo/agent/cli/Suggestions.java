@@ -25,7 +25,7 @@ final class Suggestions {
         if (error instanceof UnmatchedArgumentException unknown) {
             unmatched = unknown.getUnmatched();
         } else if (error instanceof MissingParameterException) {
-            // picocli reports a mistyped required option as missing
+            // Look for a typo, because picocli reports a mistyped required option as missing.
             unmatched = command.getUnmatchedArguments();
         }
         if (!unmatched.isEmpty()) {

@@ -209,7 +209,7 @@ final class Connection {
     private void put(Frame frame, boolean atOnce) {
         ByteBuffer bytes = ByteBuffer.wrap((frame.line() + "\n").getBytes(StandardCharsets.UTF_8));
         synchronized (this) {
-            // a stalled reader is cut off by sweep(), which ends this wait
+            // If the client stops reading, sweep() disconnects it, which ends this wait.
             waitWhile(() ->
                     !atOnce && waitingBytes > 0 && waitingBytes + bytes.remaining() > limits.outBytes() && isUsed());
             if (!isUsed()) {

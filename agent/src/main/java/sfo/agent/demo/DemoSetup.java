@@ -78,7 +78,8 @@ final class DemoSetup {
 
         @Override
         public boolean confirm(String question) throws IOException {
-            // Set by the launcher. A pipe that stays open would make the demo wait forever.
+            // Ask only if the launcher reports that standard input is a terminal. Reading from an open pipe could block
+            // forever.
             if (!System.getProperty("sfo.terminal", "").startsWith("in")) {
                 return false;
             }

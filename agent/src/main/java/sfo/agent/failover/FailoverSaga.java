@@ -125,7 +125,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     /** False until the recovered state has been processed. Other commands wait until then. */
     private boolean ready;
 
-    /** The {@link Adjust} that awaits a reply. A request from before a restart gets none. */
+    /** The {@link Adjust} that awaits a reply. A request from before a restart is not answered. */
     private Optional<Adjust> asked = Optional.empty();
 
     private Ahead ahead = Ahead.NOTHING;

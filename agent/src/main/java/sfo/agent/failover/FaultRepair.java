@@ -73,7 +73,10 @@ final class FaultRepair {
         return result.whenComplete((error, e) -> health.onRepaired(plan.group()));
     }
 
-    /** Completes with the errors. Every server is tried, but an interface opens only if all earlier steps succeeded. */
+    /**
+     * Applies the steps again, and completes with their errors. Every server is tried, but an interface opens only if
+     * all earlier steps succeeded.
+     */
     static CompletionStage<List<String>> reapply(
             StepRunner runner, String saga, List<Step> steps, Supplier<String> unless) {
         CompletionStage<List<String>> result = CompletableFuture.completedFuture(List.of());
@@ -90,7 +93,7 @@ final class FaultRepair {
         return result;
     }
 
-    /** Inspects a server again, because applying its step leaves a hung one running. */
+    /** Checks that a server works after its step was applied, because the step does not replace a hung server. */
     private static CompletionStage<String> verified(
             StepRunner runner, String saga, Step step, StepRunner.Outcome outcome) {
         return !outcome.ok() || step.phase() != Phase.SERVERS

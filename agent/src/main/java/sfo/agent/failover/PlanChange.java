@@ -41,7 +41,8 @@ final class PlanChange {
      */
     static CompletionStage<AdjustResult> back(
             StepRunner runner, String saga, SagaState state, SagaEvent.AdjustIntended intent, String why) {
-        // An unreachable router may have caused the change to fail. It must not make the rollback fail too.
+        // Accept a link with carrier even if the router does not answer. An unreachable router may have caused the
+        // change to fail, and must not fail the rollback too.
         return apply(
                         runner,
                         saga,

@@ -15,7 +15,7 @@ final class ResourceProbe {
 
     /**
      * @param missing the steps whose resources are not in the desired state
-     * @param broken a message for each problem; a planned update is none
+     * @param broken a message for each problem; a planned update does not count as a problem
      */
     record Seen(List<Step> missing, List<String> broken) {}
 

@@ -33,7 +33,7 @@ public final class StartPreflight {
     /** Returns the problems that would prevent this standby from starting the group. Blocks. */
     public static List<Reason> ofReceiver(Host host, GroupDefinition group, String self, Call call)
             throws HostException {
-        // The survey lists the missing tools.
+        // Leave out missing tools, because the survey already reports them.
         return host.startChecks().onHost(resources(host, group, self), call).stream()
                 .filter(ReasonCode.START_BLOCKED::isOf)
                 .toList();
@@ -43,7 +43,8 @@ public final class StartPreflight {
      * Finds the problems that would prevent the active appliance from releasing the group, or any appliance from
      * starting it afterwards.
      *
-     * @param failing whether the group already has a fault, so that a handover risks nothing and its volumes may hang
+     * @param failing whether the group already has a fault. The start checks are then skipped, because a handover risks
+     *     nothing and the volumes may hang
      */
     public static CompletionStage<List<Reason>> ofGiver(
             StepRunner runner, GroupDefinition group, String self, boolean failing) {

@@ -36,8 +36,8 @@ public final class StepRunner implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(StepRunner.class);
 
     /**
-     * The number of threads. It is high because lease renewals share them with steps and liveness probes, which mostly
-     * wait, and of which each group runs three at once.
+     * The number of threads. It is high so that lease renewals find a free thread. They share the pool with steps and
+     * with liveness probes, which mostly wait. Each group runs three probes at once.
      */
     private static final int THREADS = 32;
 
@@ -133,7 +133,7 @@ public final class StepRunner implements AutoCloseable {
         return blocking(() -> adapter(resource).inspect(resource, Call.within(limit)));
     }
 
-    /** See {@link Adapter#warmUp}. A failure is left to the step itself to report. */
+    /** See {@link Adapter#warmUp}. A failure is only logged here; the step reports it when it runs. */
     void warmUp(Resource resource) {
         blocking(() -> {
             try {

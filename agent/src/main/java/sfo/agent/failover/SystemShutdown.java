@@ -59,7 +59,10 @@ final class SystemShutdown {
         }
     }
 
-    /** A step that fails is logged by the runner, and does not keep the later steps from being tried. */
+    /**
+     * Stops one group, and returns whether it stopped cleanly. If a step fails, the runner logs the error and the
+     * remaining steps still run.
+     */
     private static boolean stop(StepRunner runner, String saga, SagaState state) {
         boolean clean = true;
         for (ShutdownRules.Stop stop : ShutdownRules.stops(state)) {

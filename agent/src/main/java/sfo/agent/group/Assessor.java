@@ -398,7 +398,10 @@ final class Assessor {
                 });
     }
 
-    /** Tracks the probed appliance's last message or probe answer. An answer shows that it can hear this appliance. */
+    /**
+     * Tracks the probed appliance's last message or probe answer. An answer shows that our traffic reaches that
+     * appliance.
+     */
     private final class LastContact {
         private final String from;
         private final Supplier<Optional<PeerResponse>> lastSign;
@@ -459,7 +462,8 @@ final class Assessor {
                                 f.answered() || speaksOn ? Heard.ANSWER : Heard.NOTHING,
                                 speaksOn ? f.detail() + ", " + describeTraffic(f) : f.detail());
                         (target ? probes : seen).add(probe);
-                        // In a one-way partition, the peer's own ARP request can pass for an answer. Keep listening.
+                        // In a one-way partition, the peer's own ARP request can pass for an answer. Keep listening
+                        // unless the answer is unambiguous.
                         if (target && f.answered() && f.sent().isEmpty()) {
                             word.answered();
                         } else if (target) {

@@ -193,7 +193,10 @@ final class EffectRunner {
                         (dead, error) -> comesIn.accept(new Input.ReceiverProbed(a.permit(), error == null && dead)));
     }
 
-    /** An inconclusive probe is repeated once, so that a brief fault of this host does not withdraw a proof. */
+    /**
+     * Probes an appliance. An inconclusive probe is repeated once, so that a brief local fault does not withdraw an
+     * earlier proof that the appliance is down.
+     */
     private void probe(MemberEffect.Probe a, boolean again) {
         Instant began = Instant.now();
         assessor.watch(a.group(), a.appliance(), () -> lastSign(a.appliance()), withTold(List.of(), a.appliance()))

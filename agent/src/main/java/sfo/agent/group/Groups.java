@@ -311,7 +311,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 surveyed(c.storage(), c.group(), survey -> c.reply().complete(survey));
             } else {
                 String id = UUID.randomUUID().toString();
-                // Requests that were never answered have timed out.
+                // Forget the earlier requests that timed out without an answer.
                 surveys.values().removeIf(CompletableFuture::isDone);
                 surveys.put(id, c.reply());
                 around.peers()

@@ -149,7 +149,8 @@ public final class GroupsPart implements Part {
                 agent::makeRoom,
                 checksums());
         groups = context.spawn(Groups.create(around), Groups.NAME);
-        agent.hellos().remove(sightings); // The listener outlives this actor system.
+        // Avoid adding the listener twice: an earlier actor system may have registered it.
+        agent.hellos().remove(sightings);
         agent.hellos().add(sightings);
     }
 

@@ -104,7 +104,8 @@ final class HostFindings {
 
     private List<Reason> certificates() throws IOException, CertificateException {
         List<Reason> found = new ArrayList<>();
-        // Check the loaded certificates, because a file that was replaced by hand is not in use yet.
+        // Check the loaded certificates as well as the files, because a file that was replaced by hand is not in use
+        // yet.
         around.expiries()
                 .get()
                 .forEach((file, expiry) -> HostRules.certificate(around.self(), file.toString(), expiry, Instant.now())

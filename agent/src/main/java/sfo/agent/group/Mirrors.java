@@ -59,7 +59,10 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
 
     record In(String group, MirrorInput input) implements Command {}
 
-    /** Stops or starts a volume's mirror, after {@link Assigned} has said so. The reply is an error, or empty. */
+    /**
+     * Stops or starts a volume's mirror, after {@link Assigned} has announced the change. The reply is an error, or
+     * empty.
+     */
     record Wanted(String group, Volume volume, boolean wanted, CompletableFuture<String> reply) implements Command {}
 
     private record OfGroup(Mirrors actor, String name) {}

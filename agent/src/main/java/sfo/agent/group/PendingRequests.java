@@ -61,7 +61,7 @@ final class PendingRequests {
         if (who == null) {
             return;
         }
-        // An undo continues the saga of its failover, whose steps still hold the failover's results.
+        // An undo continues the failover's saga, so do not report the failover's old step results as progress.
         boolean inherited = who.shown().isEmpty()
                 && (state.undo().isPresent() || state.ended().isPresent());
         for (Views.StepView step : SagaViews.steps(state)) {

@@ -187,9 +187,11 @@ final class ServiceRunner {
     }
 
     private String snapAndExpire(String group, AutoService service, Instant at) throws HostException {
-        Call call = runCall(); // A snapshot of a mirror may be a full copy.
+        // Use the long time limit, because a snapshot of a mirror may be a full copy.
+        Call call = runCall();
         String name = AutoRules.snapshot(service, host.snapshots(group, service, call), at);
-        List<String> gone = new ArrayList<>(expire(group, service, at, call)); // Frees space first.
+        // Remove expired snapshots first, to free space for the new snapshot.
+        List<String> gone = new ArrayList<>(expire(group, service, at, call));
         host.snapshot(group, service, name, call);
         gone.addAll(expire(group, service, at, call));
         return name + (gone.isEmpty() ? "" : "; removed " + String.join(", ", gone));
@@ -207,7 +209,8 @@ final class ServiceRunner {
     private String scrub(GroupDefinition group, AutoService service) throws HostException {
         Volume volume = group.volume(service.volume()).orElseThrow();
         if (volume.bySnapshots()) {
-            return host.scrub(group.name(), service, runCall()); // The replica has its own checksums.
+            // Skip the comparison, because a snapshot replica has its own checksums.
+            return host.scrub(group.name(), service, runCall());
         }
         String own = AutoRules.hasChecksums(volume) ? host.scrub(group.name(), service, runCall()) + "; " : "";
         if (sides.comparable(group.name(), volume)) {
@@ -230,7 +233,8 @@ final class ServiceRunner {
         Optional<String> since = AutoRules.common(service, here, there);
         for (String old : here) {
             if (!since.equals(Optional.of(old))) {
-                host.removeSnapshot(group, service, old, call); // Left by an interrupted run.
+                // Remove a snapshot that an interrupted run left behind.
+                host.removeSnapshot(group, service, old, call);
             }
         }
         String name = AutoRules.snapshot(service, there, at);

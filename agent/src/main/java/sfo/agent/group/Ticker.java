@@ -9,8 +9,9 @@ import sfo.agent.rules.member.core.Input;
 import sfo.protocol.model.Timings;
 
 /**
- * Gives all members their tick at the same moment. An agent then wakes once for all groups, their heartbeats travel
- * together, and their leases expire together when the appliance fails. It stores nothing, so no disk can delay it.
+ * Sends a tick to the member actors of all groups at the same moment. The agent then wakes only once, the groups'
+ * heartbeats travel together, and their leases expire together if the appliance fails. The ticker stores nothing, so a
+ * slow disk cannot delay it.
  */
 final class Ticker {
     sealed interface Command {}

@@ -69,7 +69,7 @@ public final class ApplianceSetup implements AutoCloseable {
         }
     }
 
-    /** Sets up the first appliance with a new CA, and returns that many tokens. */
+    /** Sets up the first appliance with a new CA, and returns {@code count} join tokens. */
     public static List<JoinToken.Issued> init(
             NewAppliance appliance, int joinPort, int count, Duration validity, Clock clock) throws JoinRefused {
         try (ApplianceSetup setup = new ApplianceSetup(appliance)) {
@@ -87,7 +87,10 @@ public final class ApplianceSetup implements AutoCloseable {
         }
     }
 
-    /** Sets up a further appliance, and returns the names of its peers. The token is used after every local check. */
+    /**
+     * Sets up a further appliance, and returns the names of its peers. The token is redeemed only after all local
+     * checks have passed.
+     */
     public static List<String> join(NewAppliance appliance, JoinToken token) throws JoinRefused {
         try (ApplianceSetup setup = new ApplianceSetup(appliance)) {
             checkAddresses(setup.stage(appliance.settingsText(Optional.empty()), List.of()));

@@ -24,7 +24,10 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.peer.Introduction;
 import sfo.protocol.peer.JoinRequest;
 
-/** Issues and redeems join tokens on the appliance that has the CA's key. The join port is open only while one is valid. */
+/**
+ * Issues and redeems join tokens on the appliance that has the CA's key. The join port is open only while a token is
+ * valid.
+ */
 public final class JoinService implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(JoinService.class);
     /** The port stays open this long after the last token is gone, so that the last answer is delivered. */

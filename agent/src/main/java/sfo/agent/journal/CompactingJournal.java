@@ -31,8 +31,8 @@ public final class CompactingJournal extends LeveldbJournal {
     private final OldOperations oldOperations = new OldOperations();
 
     /**
-     * Akka replays on other threads, and closes the database without waiting for them. The native library then reads
-     * freed memory, which crashes the JVM.
+     * Keeps the database open until running replays have ended. Akka replays on other threads and would close the
+     * database without waiting for them. The native library would then read freed memory and crash the JVM.
      */
     private final ReadWriteLock access = new ReentrantReadWriteLock();
 

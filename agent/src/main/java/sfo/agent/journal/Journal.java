@@ -42,7 +42,7 @@ public final class Journal {
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss-SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-    /** Follows a witness's name in the OWNER file. */
+    /** The suffix after the appliance's name in the OWNER file of a witness. */
     private static final String ONLY_VOTES = " only votes";
 
     /** The marker file that holds the safety copy's name until a repair has succeeded. */
@@ -235,7 +235,7 @@ public final class Journal {
 
     private static boolean isKnown(String type) {
         try {
-            // a version may follow the name
+            // Strip the optional "#version" suffix from the class name.
             return StoredEvent.class.isAssignableFrom(
                     Class.forName(type.split("#", 2)[0], false, Journal.class.getClassLoader()));
         } catch (ClassNotFoundException e) {

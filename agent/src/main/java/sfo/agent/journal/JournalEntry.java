@@ -26,7 +26,10 @@ final class JournalEntry {
         this.message = message;
     }
 
-    /** An event's key is the number of its entity, its sequence number and 0. Other keys are Akka's own. */
+    /**
+     * Parses a database entry, or returns empty if it is Akka's own bookkeeping. An event's key consists of the
+     * entity's number, the sequence number and 0.
+     */
     static Optional<JournalEntry> of(Map.Entry<byte[], byte[]> stored) throws IOException {
         ByteBuffer numbers = ByteBuffer.wrap(stored.getKey());
         return stored.getKey().length != KEY_BYTES || numbers.getLong(4) == 0 || numbers.getInt(12) != 0
@@ -47,7 +50,7 @@ final class JournalEntry {
         return ByteBuffer.wrap(key).getInt();
     }
 
-    /** The event's class name, which a version may follow. */
+    /** The event's class name, optionally followed by a version. */
     String manifest() {
         return message.getPayload().getPayloadManifest().toStringUtf8();
     }

@@ -99,7 +99,7 @@ final class JournalLog {
                 return false;
             }
         }
-        // A corrupt length can also span intact fragments that follow.
+        // Look for intact fragments within the claimed length. They show that the length is corrupt.
         for (int at = last.at() + 1; at + HEADER < written; at++) {
             int length = length(bytes, at);
             if (length > 0 && at + HEADER + length <= written && isGood(bytes, at, length)) {
@@ -122,7 +122,8 @@ final class JournalLog {
                 at = fits ? at + HEADER + length : end;
             }
             if (at < end && at + HEADER > end && end < block + BLOCK) {
-                all.add(new Fragment(at, 0, (byte) 0, false)); // the file ends in a header
+                // The file ends in the middle of a header.
+                all.add(new Fragment(at, 0, (byte) 0, false));
             }
         }
         return all;

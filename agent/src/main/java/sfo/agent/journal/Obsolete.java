@@ -54,8 +54,8 @@ final class Obsolete {
     private final Deque<Span> definitions = new ArrayDeque<>();
 
     /**
-     * The replayed state, used only to track skipped resources. Even a replaced definition can have changed those
-     * permanently.
+     * The replayed state, used only to track skipped resources. A definition that changed the list of skipped resources
+     * is kept, because that change outlasts the definition.
      */
     private GroupState group = GroupState.EMPTY;
 

@@ -70,7 +70,7 @@ public final class HostDump {
                 .toList());
         // ip creates this mount with the first named namespace, and never removes it.
         mounts.removeIf(mount -> mount.startsWith("/run/netns "));
-        // Each boot copies this machine's mounts, including the temporary ones of other programs.
+        // Ignore other programs' temporary mounts, which an appliance inherits from this machine at each boot.
         mounts.removeIf(mount -> isTemporary(mount) && !mount.startsWith(home.getParent() + "/"));
         dump.put("mounts", mounts);
         NavigableSet<String> loops = lines(host.need(List.of("losetup", "-n", "-O", "BACK-FILE"), ""));

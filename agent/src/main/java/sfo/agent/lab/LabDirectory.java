@@ -90,7 +90,7 @@ public final class LabDirectory implements AutoCloseable {
         try (DirectoryStream<Path> folders = Files.newDirectoryStream(parent, PREFIX + "*")) {
             for (Path folder : folders) {
                 Optional<String> owner = read(folder.resolve(OWNER)).filter(line -> line.endsWith("\n"));
-                // Without a complete owner line, it is still being created or is not ours.
+                // Skip a directory without a complete owner line: it is still being created, or is not a lab's.
                 if (owner.isPresent() && alive(owner.get()).isEmpty()) {
                     System.err.println("removing the leftovers of a killed lab in " + folder);
                     new LabDirectory(folder, false).close();

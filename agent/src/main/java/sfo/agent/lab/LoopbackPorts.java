@@ -10,7 +10,8 @@ import sfo.protocol.model.Cidr;
 
 /**
  * TCP ports for a lab's agents on 127.0.0.1, the only loopback address that macOS has. They lie below the ephemeral
- * range, so no connection takes one while its agent is down. A UDP socket on the first port keeps other labs away.
+ * range, so an outgoing connection cannot take the port of a stopped agent. A UDP socket on the first port marks the
+ * range as taken for other labs.
  */
 public final class LoopbackPorts implements AutoCloseable {
     public static final String HOST = "127.0.0.1";

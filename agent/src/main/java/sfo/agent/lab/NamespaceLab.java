@@ -300,7 +300,7 @@ public final class NamespaceLab implements WebLab {
         if (!sandbox.hasPower()) {
             throw new IOException("appliance " + appliance + " has no power");
         }
-        // The namespace has no name; an absolute path stands in for one.
+        // The namespace has no name, so pass its absolute path instead.
         return Namespace.named("/proc/" + sandbox.pid() + "/ns/net");
     }
 

@@ -38,7 +38,8 @@ final class ClusterPartitions {
      * wait until no saga is open.
      */
     static Verdict judge(Hello self, Hello peer) {
-        // A peer that was just downed may still report its former cluster.
+        // Ignore a peer that does not list itself as a member. A peer that was just downed may still report its former
+        // cluster.
         if (self.cluster().isEmpty() || peer.cluster().isEmpty() || !peer.lists(peer.uid())) {
             return Verdict.STAY;
         }

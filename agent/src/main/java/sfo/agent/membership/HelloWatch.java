@@ -113,8 +113,8 @@ public final class HelloWatch implements AutoCloseable {
     }
 
     /**
-     * Whether an appliance's messages are arriving. The cluster may call it unreachable all the same: its failure
-     * detector lags by many seconds, and does not use the storage network.
+     * Whether an appliance's messages are arriving. The cluster may still report the appliance as unreachable, because
+     * the failure detector lags by many seconds and does not use the storage network.
      */
     public boolean isHeard(String appliance) {
         Long at = heardAt.get(appliance);

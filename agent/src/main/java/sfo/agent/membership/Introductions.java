@@ -13,9 +13,9 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.peer.Introduction;
 
 /**
- * Makes an appliance known to its peers. A new appliance learns all earlier ones when it joins, and introduces itself to
- * each whenever that peer has started, so a peer that was down during the join catches up. Both sides also learn
- * whether the addresses in their settings agree.
+ * Makes an appliance known to its peers. A new appliance learns of all existing appliances when it joins. It introduces
+ * itself to a peer each time that peer starts, so a peer that was down during the join catches up. Both sides also
+ * learn whether the addresses in their settings agree.
  */
 public final class Introductions {
     private static final Logger log = LoggerFactory.getLogger(Introductions.class);

@@ -157,7 +157,8 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
             return;
         }
         Long asked = toDown.remove(member.uniqueAddress());
-        // A member that has returned stays: removing it would restart its actors. An old request implies a return, too.
+        // Keep a member that has returned, because removing it would restart its actors. It has returned if its
+        // messages arrive, or if it stayed reachable for long after the request to down it.
         boolean failedOver = asked != null
                 && System.nanoTime() - asked < UNREACHABLE_WITHIN.toNanos()
                 && !hellos.isHeard(name(member.address()));

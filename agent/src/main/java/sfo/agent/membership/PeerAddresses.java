@@ -22,8 +22,8 @@ final class PeerAddresses {
         Map<String, Function<Introduction, Object>> keys = new LinkedHashMap<>();
         keys.put("host", it -> Cidr.literal("host", it.host()).getHostAddress());
         keys.put("port", Introduction::port);
-        // The hello port is not compared, because a peer may reach it through a forwarded port.
-        // A peer's entry may omit its mirror address.
+        // The hello port is not compared, because a peer may reach it through a forwarded port. The mirror address is
+        // not compared if the entry omits it and has the right host.
         if (!listed.mirrorAddress().equals(listed.host()) || !listed.host().equals(actual.host())) {
             keys.put(
                     "mirror-address",

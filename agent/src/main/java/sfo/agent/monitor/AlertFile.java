@@ -12,7 +12,7 @@ import sfo.agent.rules.alert.Notice;
 import sfo.ops.exec.Durable;
 import sfo.protocol.json.Json;
 
-/** Keeps the active alerts across a restart of the agent, so that they are cleared and not sent twice. */
+/** Stores the active alerts, so that a restarted agent can report when they clear and does not send them again. */
 record AlertFile(Path file) {
     private static final Logger LOG = LoggerFactory.getLogger(AlertFile.class);
 

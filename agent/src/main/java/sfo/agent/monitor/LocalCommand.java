@@ -29,7 +29,7 @@ record LocalCommand(List<String> argv, Exec exec) implements Channel {
         try {
             output = exec.run(Call.within(LIMIT), command, Json.text(message) + "\n");
         } catch (HostException e) {
-            // The exception's message would show the arguments, which may hold secrets.
+            // Do not reuse the exception's message. It shows the arguments, which may contain secrets.
             throw new IOException("it could not be run to its end within " + LIMIT.toSeconds() + " s", e);
         }
         if (!output.ok()) {

@@ -152,7 +152,7 @@ public final class Monitor implements AlertOperations, AutoCloseable {
             observe(source.get());
             holding = conditions;
         } catch (ExecutionException | TimeoutException | RuntimeException e) {
-            // Existing alerts stay raised.
+            // The state is unknown, so keep the existing alerts raised and add an alert for this failure.
             Alert failure = AlertRules.monitoringFailed(
                     settings.appliance(), String.valueOf(Objects.requireNonNullElse(e.getCause(), e)));
             holding = Stream.concat(conditions.stream(), Stream.of(failure)).toList();

@@ -30,7 +30,10 @@ import sfo.protocol.peer.SharedSettings;
 public final class SettingsSync implements SharedSettingsOperations, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SettingsSync.class);
 
-    /** The interval between exchanges. They matter after a partition; a starting agent asks its peers at once. */
+    /**
+     * The interval between periodic exchanges, which bring the settings in line after a network partition. A starting
+     * agent asks its peers at once.
+     */
     private static final Duration INTERVAL = Duration.ofSeconds(60);
 
     private static final Duration FIRST = Duration.ofSeconds(3);
@@ -62,7 +65,7 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
         try {
             return Files.exists(file) ? Json.read(Files.readString(file), SharedSettings.class) : SharedSettings.NONE;
         } catch (IOException | UncheckedIOException e) {
-            // The message of a parser can quote a secret.
+            // Log only the exception's type, because a parser's message can quote a secret.
             LOG.error(
                     "Cannot read {} ({}); using the peers' settings",
                     file,

@@ -42,7 +42,7 @@ final class WebhookBodies {
                                                 .replace(">", "&gt;"),
                                 "mrkdwn", false,
                                 "unfurl_links", false));
-            // Mattermost rewrites Slack's <links> and mentions even inside a code block.
+            // Replace "<", because Mattermost rewrites Slack-style links and mentions even inside a code block.
             case MATTERMOST ->
                 new Post(url, Map.of("text", codeBlock(message.text().replace("<", "\u2039"))));
             case DISCORD ->

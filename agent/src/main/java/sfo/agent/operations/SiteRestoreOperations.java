@@ -16,7 +16,7 @@ public interface SiteRestoreOperations {
     /**
      * Copies that have been checked.
      *
-     * @param group the definition without what the copies lack
+     * @param group the group's definition, reduced to the parts that the copies can restore
      */
     record Source(GroupDefinition group, List<SiteCopies.Copy> copies, List<Reason> findings) {
         public List<SiteCopies.Copy> of(String volume) {
@@ -30,7 +30,10 @@ public interface SiteRestoreOperations {
         }
     }
 
-    /** Checks these copies, and those that their definition names for the other volumes. The body is a {@link Source}. */
+    /**
+     * Checks the copies at {@code locations}. Also checks the other volumes' copies, which are found through the copied
+     * group definition. The answer's body is a {@link Source}.
+     */
     CompletionStage<Answer> inspect(String group, List<String> locations);
 
     /**

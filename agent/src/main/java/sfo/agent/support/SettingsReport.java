@@ -131,7 +131,7 @@ final class SettingsReport {
     static List<String> secrets(Settings settings) {
         List<String> secrets = new ArrayList<>();
         for (URI url : settings.monitoring().webhooks()) {
-            // A receiver's error message may repeat only a part of the URL.
+            // Also redact the URL's parts, because a receiver's error message may quote only one of them.
             Stream.of(url.toString(), url.getRawUserInfo(), url.getRawPath(), url.getRawQuery())
                     .filter(Objects::nonNull)
                     .forEach(secrets::add);

@@ -98,7 +98,7 @@ public final class SupportBundle {
             try {
                 bundle.collect(sources, now);
             } finally {
-                // No interrupts: a command that is late ends at its own time limit.
+                // Do not interrupt the threads. A slow command ends at its own time limit.
                 bundle.readers.shutdown();
                 bundle.commands.shutdown();
             }
@@ -207,7 +207,8 @@ public final class SupportBundle {
             miss(name, "the output is larger than " + (MAX_OUTPUT >> 20) + " MiB");
         } else if (name.endsWith(".json") && !text.isBlank()) {
             JsonNode json = Json.MAPPER.readTree(text);
-            // A check that finds a problem exits with an error, and is the most useful kind.
+            // Keep a failed command's output if it has results. A check exits with an error when it finds a problem,
+            // and that output is the most useful.
             if (output.exit() == 0
                     || json.hasNonNull("body")
                     || !json.path("reasons").isEmpty()) {

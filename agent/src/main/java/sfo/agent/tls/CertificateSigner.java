@@ -75,7 +75,7 @@ public final class CertificateSigner {
                 authorityKey.toString(),
                 authority.toString()));
         argv.addAll(names);
-        // The JVM may print warnings before the certificates.
+        // Use the last two lines, because the JVM may print warnings before the certificates.
         List<String> lines =
                 new Exec().need(Call.within(LIMIT), argv, publicKey).lines().toList();
         return new Renewed(lines.get(lines.size() - 2), lines.get(lines.size() - 1));

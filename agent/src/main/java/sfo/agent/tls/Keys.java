@@ -172,7 +172,8 @@ public final class Keys {
     }
 
     /**
-     * A certificate for a dashboard. It lacks the name and the client usage by which agents know a member.
+     * A certificate for a dashboard. It lacks the member name and the client authentication usage, so agents do not
+     * accept it as a member's certificate.
      *
      * @param names an IP address, and then host names
      */

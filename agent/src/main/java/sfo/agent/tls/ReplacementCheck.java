@@ -28,7 +28,7 @@ final class ReplacementCheck {
         require(Tls.belongTogether(key, own), "the certificate does not match this appliance's private key");
         inDate("the certificate", own, now);
         require(Tls.isMember(own), "the certificate lacks the alternative name " + Settings.Tls.MEMBER);
-        // QEMU requires these two.
+        // QEMU rejects a certificate that fails either of the next two checks.
         require(own.getBasicConstraints() < 0, "the certificate is a CA certificate, expected CA:FALSE");
         require(allows(own, KEY_ENCIPHERMENT), "the certificate's key usage lacks keyEncipherment");
         try {

@@ -53,7 +53,10 @@ public final class WebCertificate {
         return files;
     }
 
-    /** Whether the certificate is for this address and exactly these host names, and does not expire soon. One without key identifiers is outdated once the CA's certificate has been renewed. */
+    /**
+     * Whether the certificate is for this address and exactly these host names, and does not expire soon. A certificate
+     * without key identifiers is outdated once the CA's certificate has been renewed.
+     */
     public boolean isCurrent(InetAddress address, List<String> names, Path authority, Instant now) throws IOException {
         if (!Files.exists(files.certificate()) || !Files.exists(files.key())) {
             return false;

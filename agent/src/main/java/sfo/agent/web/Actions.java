@@ -71,7 +71,7 @@ public final class Actions {
         }
         Logins.Verdict verdict = logins.check(client, token, List.of(operatorToken));
         if (verdict != Logins.Verdict.ACCEPTED) {
-            // Status 401 would make the browser forget the login for reading.
+            // Answer 403, because 401 would make the browser forget its read-only login.
             return verdict == Logins.Verdict.LIMITED
                     ? Response.tooManyLogins()
                     : Response.text(403, "This is not the operator token.");

@@ -59,7 +59,10 @@ record Dispatcher(Access access, Supplier<Optional<String>> readToken, Logins lo
         return routes.get(path);
     }
 
-    /** The operator token has a header of its own, which a browser never adds by itself and no other site can set. */
+    /**
+     * Handles a request to plan or run an action. The operator token is sent in a custom header, which browsers never
+     * add automatically and other sites cannot set.
+     */
     private Response act(HttpExchange exchange, boolean run) throws IOException {
         if (!exchange.getRequestMethod().equals("POST")) {
             exchange.getResponseHeaders().set("Allow", "POST");

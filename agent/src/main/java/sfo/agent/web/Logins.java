@@ -44,7 +44,7 @@ final class Logins {
         if (past.hashes().size() >= ATTEMPTS) {
             return Verdict.LIMITED;
         }
-        // Comparing hashes reveals nothing about a token through its timing.
+        // Compare hashes instead of tokens, so that the comparison's timing reveals nothing about a valid token.
         String hash = Secrets.hash(token);
         if (token.isEmpty() || accepted.contains(hash)) {
             return token.isEmpty() ? Verdict.REJECTED : Verdict.ACCEPTED;

@@ -175,7 +175,8 @@ final class Metrics {
                     .filter(resync -> resync.phase().equals(ResyncProgress.COPYING))
                     .map(ResyncProgress::remainingBytes)
                     .orElse(mirror.bytesBehind());
-            if (bytes > 0) { // 0 also stands for "unknown"
+            // Omit the sample for 0, which can also mean that the lag is unknown.
+            if (bytes > 0) {
                 samples.count(Metric.REPLICA_LAG_BYTES, bytes, group, volume.name());
             }
         } else if (primary && mirror.sync() == Sync.REPLICATING && !volume.mirrorsAsynchronously()) {

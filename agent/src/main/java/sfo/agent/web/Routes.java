@@ -39,7 +39,7 @@ public record Routes(
             "svg", "image/svg+xml");
     /** A path segment that cannot be taken for an option or a file of arguments. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][\\w.-]{0,252}");
-    /** The route that the group's active appliance answers, because only it knows the runs. */
+    /** The route for a group's auto-services. The active appliance answers it, because no other knows their runs. */
     private static final String SERVICES_OF_GROUP = "services 1";
 
     private static final String SNAPSHOTS = "snapshots 1";

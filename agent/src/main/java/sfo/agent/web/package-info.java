@@ -1,4 +1,4 @@
-/** The read-only HTTP server: dashboard, metrics and JSON API. */
+/** The HTTP server: the dashboard and its actions, metrics and the JSON API. */
 @NullMarked
 package sfo.agent.web;
 

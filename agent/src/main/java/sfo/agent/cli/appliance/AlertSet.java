@@ -127,7 +127,7 @@ final class AlertSet extends SharedSettingsCommand {
         }
         for (int i = 0; i < urls.size(); i++) {
             if (WebhookAddress.parse(urls.get(i)).isEmpty()) {
-                // The URL is not repeated, because it may contain a secret.
+                // Leave the URL out of the message, because it may contain a secret.
                 throw new Session.Usage(
                         "webhook " + (i + 1) + ": expected an http or https URL, with an optional prefix slack+,"
                                 + " mattermost+, discord+, teams+, gotify+ or ntfy+; an ntfy URL ends with its topic");

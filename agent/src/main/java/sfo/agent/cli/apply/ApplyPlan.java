@@ -18,8 +18,8 @@ import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
 /**
- * The steps that bring a group in line with its file. Each is planned on a draft of the definition that the earlier steps
- * leave, with the rules that the step itself must pass.
+ * The steps that make a group match its file. Each step is planned against a draft definition that includes the earlier
+ * steps, and is validated by the same rules as when it runs.
  */
 public final class ApplyPlan {
     public enum Action {

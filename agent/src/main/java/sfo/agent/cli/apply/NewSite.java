@@ -87,7 +87,10 @@ public final class NewSite {
         return List.copyOf(unplaced);
     }
 
-    /** The group with its settings and missing volumes, but with nothing that would serve or change data. */
+    /**
+     * Builds a group file with the group's settings and the volumes that do not exist yet. It omits everything that
+     * would serve or change data, such as shares and auto-services.
+     */
     public Map<String, Object> file(
             GroupDefinition old,
             Optional<GroupDefinition> existing,

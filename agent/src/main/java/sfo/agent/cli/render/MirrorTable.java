@@ -61,7 +61,7 @@ public final class MirrorTable {
                                     row.states().stream()
                                             .map(s -> state(s, verbose, now))
                                             .toList()));
-            // The bar is too wide for the last column.
+            // Put the progress bar below the row, because it is too wide for the last column.
             row.states().stream()
                     .flatMap(state -> state.resync().stream())
                     .findFirst()

@@ -97,7 +97,7 @@ public final class ShareAccess {
             return allowed.isEmpty() ? "nobody" : allowed;
         }
         if (!denied.isEmpty()) {
-            // With both lists, Samba also admits a client that is on neither.
+            // If both "hosts allow" and "hosts deny" are set, Samba also admits clients that are on neither list.
             return (allowed.isEmpty() ? "any address" : allowed + " and any other address") + " except " + denied;
         }
         if (!allowed.isEmpty()) {

@@ -21,7 +21,7 @@ import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
 /**
- * The text of {@code sfo status}. A standby says whether clients are served only as the active appliance reports it.
+ * The text of {@code sfo status}. A standby relies on the active appliance's report to say whether clients are served.
  *
  * @param backups all known config backups; empty if the list could not be read in time
  */
@@ -57,8 +57,8 @@ public record StatusPage(
     }
 
     /**
-     * The text for an appliance without groups. It may have lost its journal and will then learn them from its peers,
-     * so the text must not invite creating them again.
+     * The text for an appliance that knows no groups. It does not suggest creating a group while a peer is silent: the
+     * appliance may have lost its journal, and would then learn the existing groups from that peer.
      */
     private String noGroup() {
         String silent = status.members().stream()

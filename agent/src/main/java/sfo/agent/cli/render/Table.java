@@ -84,7 +84,8 @@ public final class Table {
                     widest = i;
                 }
             }
-            // An overflowing short cell is harder to read than a narrow last column.
+            // Do not narrow a short column unless necessary. Its overflowing cells would be harder to read than a
+            // narrow last column.
             if (widest < 0 || (widths[widest] <= SHORT && used + needed <= width)) {
                 break;
             }

@@ -45,7 +45,8 @@ public final class Discovery {
                 ? CompletableFuture.completedFuture(List.of())
                 : runner.blocking(() -> runner.host().storage(DiscoveryRules.wanted(patterns), Call.within(LIMIT)))
                         .toCompletableFuture()
-                        // The status must be available even if every thread is blocked on a dead disk.
+                        // Time out here too, so that the status is available even if every thread is blocked on a dead
+                        // disk.
                         .completeOnTimeout(
                                 DiscoveryRules.unanswered(patterns), 2 * LIMIT.toMillis(), TimeUnit.MILLISECONDS);
     }

@@ -84,7 +84,10 @@ public final class GroupAccess {
         return agent.members().exceptionally(restarting -> List.of());
     }
 
-    /** The peers that a command need not wait for: the cluster misses them, and no message of theirs arrives. */
+    /**
+     * The peers that a command need not wait for: the cluster reports them as unreachable, down or absent, and no
+     * messages arrive from them.
+     */
     public CompletionStage<List<String>> silentPeers() {
         return members()
                 .thenApply(members -> members.stream()

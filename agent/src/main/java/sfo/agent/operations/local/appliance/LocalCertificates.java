@@ -88,7 +88,8 @@ public record LocalCertificates(
         log.info("{} installed a certificate {} that expires at {}", operator, origin, credentials.expiry());
         String done = "Installed a certificate for " + settings.appliance() + ", " + origin + ".";
         try {
-            // Tokens pin the CA certificate's fingerprint, and an open join port presents the previous certificates.
+            // Revoke the join tokens. They pin the previous CA certificate's fingerprint, and an open join port would
+            // keep presenting the previous certificates.
             int revoked = join.isPresent() ? join.get().revokeAll() : 0;
             return Answer.done(
                     revoked == 0

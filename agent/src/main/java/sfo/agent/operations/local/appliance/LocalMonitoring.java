@@ -216,7 +216,10 @@ public final class LocalMonitoring implements MonitoringOperations {
                 .orElseThrow();
     }
 
-    /** A volume that does not respond has no usage; the status reports it. */
+    /**
+     * Measures the space usage of the volumes that are served here. The result is empty for a volume that does not
+     * respond, a fault that the status already reports.
+     */
     private Stream<CompletableFuture<Optional<Observation.VolumeUsage>>> usage(GroupViews.Known known) {
         if (known.standing() != GroupRules.Standing.HOLDS
                 || known.state().openOperation().isPresent()) {

@@ -176,7 +176,8 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
                                         bare.withUsers(whole.users()),
                                         ReasonCode.ACCOUNT_DIFFERS,
                                         () -> completedFuture(Answer.done("")))
-                                // Refuse only for differing accounts, so that a restore can continue after a failover.
+                                // Refuse only for differing accounts and not for a silent member, so that a restore can
+                                // continue after a failover.
                                 .thenApply(
                                         answer -> answer.reasons().stream().anyMatch(ReasonCode.ACCOUNT_DIFFERS::isOf)
                                                 ? answer

@@ -137,7 +137,8 @@ public final class LocalMoves implements MoveOperations {
         GroupDefinition group = known.state().definition().orElseThrow();
         String active = known.state().claim().appliance();
         String to = request.appliance();
-        // Every voter stores the maintenance list; the other requests concern only the two appliances.
+        // Starting maintenance concerns every voter, because each stores the maintenance list. For other requests,
+        // survey only the active appliance and the destination of a move.
         List<String> asked = group.voters().stream()
                 .filter(voter -> voter.equals(access.self()) || known.heard().contains(voter))
                 .filter(voter -> request.kind() == Planned.Kind.MAINTENANCE_ON

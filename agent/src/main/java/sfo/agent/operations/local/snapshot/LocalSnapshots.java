@@ -288,7 +288,10 @@ public final class LocalSnapshots implements SnapshotOperations {
                                 : "Volume " + group + "/" + volume + " has no unfinished restore."));
     }
 
-    /** The restores of a group that is served here. A volume that cannot be read must not hide the other operations. */
+    /**
+     * Lists the restores of a volume that is served here. If the volume cannot be read, returns an empty list, so that
+     * the history still shows the other operations.
+     */
     public static CompletableFuture<List<Views.SagaView>> history(Host host, String group, String volume) {
         return CompletableFuture.supplyAsync(
                         () -> {

@@ -65,7 +65,10 @@ public final class LocalVolumes implements VolumeOperations {
     private final DrbdPlanning drbd;
     private final VolumeConversion conversion;
 
-    /** Groups in which volumes are being created. The clean-up after one failure must not remove another command's volume. */
+    /**
+     * The groups in which volumes are being created. Only one creation runs per group, so that the clean-up after a
+     * failure cannot remove another command's volume.
+     */
     private final Set<String> creating = ConcurrentHashMap.newKeySet();
 
     public LocalVolumes(AgentContext agent, GroupsPart part, GroupAccess access) {
