@@ -154,7 +154,10 @@ class PartitionsIT extends Scenario {
     /** Before its agent starts, a loads the gate as sfo-gate.service does, takes the address, and shares the backing. */
     @Test
     void theHomeBootsWithTheAddressAndTheVolumeInItsOwnConfiguration() {
-        cluster.expectRollbacks(); // An earlier handover to a cannot be reverted while the backing is mounted.
+        // Hand the group to a first, so that a has a promotion to revert while its backing is mounted.
+        a.sfo.whenReady("move demo -y --to b");
+        cluster.failBack(b);
+
         cluster.failOverTo(b);
         writer.awaitWrites(10);
         a.boot();

@@ -247,8 +247,12 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         }
     }
 
-    /** Demotes the volume. If it had a replica daemon before, it gets a new one, without the primary's state. */
+    /**
+     * Demotes the volume. If it had a replica daemon before, it gets a new one, without the primary's state. After a reboot,
+     * that waits until a primary connects, because the backing may now be missing, mounted by the host or another disk.
+     */
     private void demote(QemuVolume side, Facts before, Call call) throws HostException {
+        boolean rebooted = !side.needRecord().ofThisBoot() && !side.coreDaemon.running();
         if (side.needRecord().role() == Role.PRIMARY) {
             if (!Mounts.of(side.front.disk()).isEmpty()) {
                 // The volume is still mounted, so this call throws an error that names the mount point.
@@ -269,13 +273,25 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
             side.vote.release();
         }
         if (side.front.running() || !side.coreDaemon.running() || side.core.servesFront(call)) {
-            end(side, call);
             boolean wasReplica =
                     before.get("daemon").equals("yes") && !before.get("role").equals("primary");
-            if (wasReplica && side.failedDisk().isEmpty()) {
-                mirror.startCore(side, side.needRecord().volume(), call);
+            if (wasReplica && !rebooted && side.failedDisk().isEmpty()) {
+                restartAsReplica(side, call);
+            } else {
+                end(side, call);
             }
         }
+    }
+
+    private void restartAsReplica(QemuVolume side, Call call) throws HostException {
+        Volume volume = side.needRecord().volume();
+        BackingGuard guard = mirror.guard(side, volume);
+        boolean verified = guard.isOpenByDaemon();
+        end(side, call);
+        if (!verified) {
+            guard.verify(call);
+        }
+        mirror.startCore(side, volume, call);
     }
 
     /** @param served whether clients may have written, so that the state before the promotion cannot be restored */

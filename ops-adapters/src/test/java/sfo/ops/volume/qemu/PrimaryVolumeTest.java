@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Samples;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.CommandsContract;
@@ -133,6 +135,38 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
             Mounts.unmount(EXEC, own, call());
         }
         assertThat(pair.a.openTarget(volume, claim(2, "b"), false).export()).startsWith("g1/v1/2-b-");
+    }
+
+    /** After a reboot, the backing may be mounted from fstab or missing, or its path may name another disk. */
+    @ParameterizedTest
+    @ValueSource(strings = {"mounted", "missing", "replaced"})
+    void revertAfterARebootLeavesAnUnusableBackingClosed(String fault) throws Exception {
+        Facts before = adapter().inspect(resource(), call());
+        pair.b.promote(volume, claim(2, "b"));
+        pair.b.cutPower(volume);
+        Path own = Files.createDirectory(dir.resolve("own"));
+        Path image = pair.image("b");
+        long bytes = Files.size(image);
+        if (fault.equals("mounted")) {
+            run("mount", "-o", "loop", image, own);
+        } else {
+            Files.move(image, dir.resolve("original"));
+        }
+        if (fault.equals("replaced")) {
+            run("truncate", "-s", bytes, image);
+            run("mkswap", image);
+        }
+        try {
+            adapter().revert(resource(), before, call());
+            assertThatThrownBy(() -> pair.b.openTarget(volume, claim(3, "a"), false))
+                    .hasMessageContaining(image.toString());
+            assertThat(pair.b.side().coreDaemon.running()).isFalse();
+            assertThat(pair.b.state(volume).role()).isNotEqualTo(Role.PRIMARY);
+        } finally {
+            if (fault.equals("mounted")) {
+                Mounts.unmount(EXEC, own, call());
+            }
+        }
     }
 
     @Test
