@@ -37,22 +37,44 @@ final class ImageTransfer {
         Files.createDirectories(images.folder());
         Files.deleteIfExists(unfinished);
         images.needRoom();
-        try (SparseFile file = SparseFile.writing(unfinished)) {
-            long offset = 0;
-            SnapshotRequest.Chunk chunk;
-            do {
-                cancellation.check();
-                chunk = remote.read(offset);
-                byte[] data = Base64.getDecoder().decode(chunk.data());
-                file.write(chunk.offset(), ByteBuffer.wrap(data));
-                offset = chunk.offset() + data.length;
-            } while (offset < chunk.size());
-            file.resize(chunk.size());
+        try {
+            receive(unfinished, remote, cancellation);
             Durable.sync(unfinished);
             Files.move(unfinished, images.file(id));
             Durable.sync(images.folder());
         } finally {
             Files.deleteIfExists(unfinished);
+        }
+    }
+
+    static void receive(Path image, VolumeSnapshots.RemoteImage remote, Cancellation cancellation)
+            throws IOException, HostException {
+        try (SparseFile file = SparseFile.writing(image)) {
+            long offset = 0;
+            SnapshotRequest.Chunk chunk;
+            do {
+                cancellation.check();
+                chunk = remote.read(offset);
+                byte[] data = decode(chunk, offset);
+                file.write(chunk.offset(), ByteBuffer.wrap(data));
+                offset = chunk.offset() + data.length;
+            } while (offset < chunk.size());
+            file.resize(chunk.size());
+        }
+    }
+
+    /** Refuses a chunk that lies outside the rest of the image, or that would make the transfer repeat its request. */
+    private static byte[] decode(SnapshotRequest.Chunk chunk, long asked) throws IOException {
+        String damaged = "the peer sent a damaged part of the image for offset " + asked;
+        try {
+            byte[] data = Base64.getDecoder().decode(chunk.data());
+            long end = chunk.offset() + data.length;
+            if (chunk.offset() < asked || end > chunk.size() || (end <= asked && end < chunk.size())) {
+                throw new IOException(damaged);
+            }
+            return data;
+        } catch (IllegalArgumentException e) {
+            throw new IOException(damaged, e);
         }
     }
 }

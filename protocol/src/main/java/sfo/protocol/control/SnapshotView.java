@@ -1,6 +1,7 @@
 package sfo.protocol.control;
 
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -28,4 +29,13 @@ public record SnapshotView(
     public static final String RESTORE = "restore";
 
     public static final String OTHER = "other";
+
+    public SnapshotView {
+        Objects.requireNonNull(group, "group");
+        Objects.requireNonNull(volume, "volume");
+        Objects.requireNonNull(name, "name");
+        Objects.requireNonNull(takenAt, "takenAt");
+        Objects.requireNonNull(origin, "origin");
+        Objects.requireNonNull(id, "id");
+    }
 }

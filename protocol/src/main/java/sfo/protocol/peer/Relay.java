@@ -1,6 +1,7 @@
 package sfo.protocol.peer;
 
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Peer messages that are sent to the hello port on the storage network, while the cluster's transport does not work.
@@ -10,6 +11,15 @@ import java.util.List;
 public record Relay(boolean deaf, List<Envelope> messages) {
     public static final String PATH = "/relay";
 
+    public Relay {
+        messages = List.copyOf(messages);
+    }
+
     /** One message, as the cluster's serializer writes it, in Base64. */
-    public record Envelope(String manifest, String payload) {}
+    public record Envelope(String manifest, String payload) {
+        public Envelope {
+            Objects.requireNonNull(manifest, "manifest");
+            Objects.requireNonNull(payload, "payload");
+        }
+    }
 }

@@ -1,6 +1,7 @@
 package sfo.protocol.peer;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import sfo.protocol.control.SnapshotView;
 
@@ -11,6 +12,16 @@ import sfo.protocol.control.SnapshotView;
  */
 public record SnapshotRequest(Verb verb, String group, String volume, String id, long offset) {
     public static final String PATH = "/snapshots";
+
+    public SnapshotRequest {
+        Objects.requireNonNull(verb, "verb");
+        Objects.requireNonNull(group, "group");
+        Objects.requireNonNull(volume, "volume");
+        Objects.requireNonNull(id, "id");
+        if (offset < 0) {
+            throw new IllegalArgumentException("negative offset " + offset);
+        }
+    }
 
     public enum Verb {
         LIST,
@@ -24,8 +35,17 @@ public record SnapshotRequest(Verb verb, String group, String volume, String id,
      * @param data in Base64
      * @param size of the whole image
      */
-    public record Chunk(long offset, String data, long size) {}
+    public record Chunk(long offset, String data, long size) {
+        public Chunk {
+            Objects.requireNonNull(data, "data");
+        }
+    }
 
     /** @param error empty if the request succeeded */
-    public record Reply(List<SnapshotView> snapshots, Optional<Chunk> chunk, String error) {}
+    public record Reply(List<SnapshotView> snapshots, Optional<Chunk> chunk, String error) {
+        public Reply {
+            snapshots = List.copyOf(snapshots);
+            Objects.requireNonNull(error, "error");
+        }
+    }
 }
