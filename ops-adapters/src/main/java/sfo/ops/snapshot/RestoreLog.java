@@ -147,7 +147,7 @@ public record RestoreLog(Path root) {
 
     private static Optional<RestoreState> read(Path file) throws HostException {
         try {
-            return Optional.of(Json.read(Files.readString(file), RestoreState.class));
+            return Optional.of(Json.readComplete(Files.readString(file), RestoreState.class));
         } catch (NoSuchFileException ended) {
             return Optional.empty();
         } catch (IOException | UncheckedIOException e) {

@@ -1,5 +1,6 @@
 package sfo.ops.snapshot;
 
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -9,6 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.model.ShellWord;
 import sfo.protocol.model.SnapshotName;
 
@@ -31,6 +33,17 @@ record RestoreState(
         String error,
         Instant started,
         Instant updated) {
+    RestoreState {
+        if (!id.matches("[-0-9a-f]{1,36}")) {
+            throw new Invalid("id", id, "a UUID");
+        }
+        for (Path path : List.of(Path.of(request.path()), Path.of(request.to()))) {
+            if (!path.isAbsolute() || !path.equals(path.normalize())) {
+                throw new Invalid("path", path, "a path from the volume's root, without '..'");
+            }
+        }
+    }
+
     enum Stage {
         STOP,
         SAVE,

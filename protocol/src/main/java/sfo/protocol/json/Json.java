@@ -1,9 +1,12 @@
 package sfo.protocol.json;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.MapperFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -28,6 +31,14 @@ public final class Json {
                     JsonInclude.Value.construct(JsonInclude.Include.NON_ABSENT, JsonInclude.Include.ALWAYS))
             .build();
 
+    /** Created on first use, because most processes do not need it. */
+    private static final class Strict {
+        static final ObjectMapper MAPPER = Json.MAPPER
+                .copy()
+                .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+                .setDefaultSetterInfo(JsonSetter.Value.forContentNulls(Nulls.FAIL));
+    }
+
     private Json() {}
 
     public static String text(Object value) {
@@ -44,8 +55,17 @@ public final class Json {
 
     /** @throws UncheckedIOException if the text is not valid JSON for {@code type} */
     public static <T> T read(String text, Class<T> type) {
+        return readWith(MAPPER, text, type);
+    }
+
+    /** Like {@link #read}, but also refuses text that would leave a field or an element null, at any depth. */
+    public static <T> T readComplete(String text, Class<T> type) {
+        return readWith(Strict.MAPPER, text, type);
+    }
+
+    private static <T> T readWith(ObjectMapper mapper, String text, Class<T> type) {
         try {
-            T value = MAPPER.readValue(text, type);
+            T value = mapper.readValue(text, type);
             if (value == null) {
                 throw MismatchedInputException.from(null, type, "expected a value, found null");
             }
