@@ -1,5 +1,6 @@
 package sfo.ops.snapshot.files;
 
+import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -19,6 +20,7 @@ import sfo.ops.api.HostException;
 public final class SendStreams {
     private static final int MAX_PATHS = 20_000;
     private static final int MAX_RANGES = 100_000;
+    private static final int MAX_RECORD_BYTES = 1 << 20;
 
     // From fs/btrfs/send.h in Linux.
     private static final int BTRFS_HEADER = 17;
@@ -47,15 +49,17 @@ public final class SendStreams {
         while (paths.size() < MAX_PATHS) {
             cancellation.check();
             ByteBuffer header = read(stream, BTRFS_COMMAND_HEADER);
-            ByteBuffer attributes = read(stream, header.getInt());
+            InputStream attributes =
+                    new ByteArrayInputStream(read(stream, header.getInt()).array());
             int command = header.getShort();
             if (command == BTRFS_END) {
                 return Optional.of(paths);
             }
-            while (command != BTRFS_SNAPSHOT && attributes.hasRemaining()) {
-                int type = attributes.getShort();
-                byte[] value = new byte[Short.toUnsignedInt(attributes.getShort())];
-                attributes.get(value);
+            while (command != BTRFS_SNAPSHOT && attributes.available() > 0) {
+                ByteBuffer attribute = read(attributes, 2 * Short.BYTES);
+                int type = attribute.getShort();
+                byte[] value = read(attributes, Short.toUnsignedInt(attribute.getShort()))
+                        .array();
                 if (type == BTRFS_PATH || type == BTRFS_PATH_TO) {
                     paths.add(Tree.path(value));
                 }
@@ -111,6 +115,9 @@ public final class SendStreams {
     }
 
     private static ByteBuffer read(InputStream stream, int length) throws IOException {
+        if (length < 0 || length > MAX_RECORD_BYTES) {
+            throw new IOException("the send stream has a record of " + Integer.toUnsignedString(length) + " bytes");
+        }
         byte[] bytes = new byte[length];
         new DataInputStream(stream).readFully(bytes);
         return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
