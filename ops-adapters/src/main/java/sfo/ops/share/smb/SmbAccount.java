@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * @param name in lower case, like the groups; {@code domain\name} for a domain account
  */
 record SmbAccount(String name, Set<String> groups) {
-    private static final Pattern ID_LINE = Pattern.compile("uid=(\\d+)\\((.*?)\\) gid=.*? groups=(.*)");
+    private static final Pattern ID_LINE = Pattern.compile("uid=(\\d{1,10})\\((.*?)\\) gid=.*? groups=(.*)");
     private static final Pattern GROUP = Pattern.compile("\\d+\\((.*)\\)");
     /** A user or group name, but no variable, netgroup, SID or principal name. */
     private static final Pattern PLAIN_ENTRY = Pattern.compile("([@+]?)(?!s-1-)([^%&@+]+)");

@@ -242,7 +242,7 @@ public final class SmbConf {
         String name = "";
         List<String> lines = new ArrayList<>();
         for (String line : text.lines().toList()) {
-            if (line.startsWith("[")) {
+            if (line.startsWith("[") && line.length() > 1) {
                 found.put(name, String.join("\n", lines).strip());
                 name = line.substring(1, line.length() - 1);
                 lines.clear();
