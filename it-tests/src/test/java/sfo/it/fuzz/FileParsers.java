@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.agent.cli.apply.ApplyPlan;
+import sfo.agent.rules.definition.GroupSetting;
 import sfo.agent.rules.definition.ImportRules;
 import sfo.agent.rules.definition.TargetImportRules;
 import sfo.config.load.Settings;
@@ -20,9 +21,12 @@ import sfo.config.load.SettingsFile;
 import sfo.config.load.StandaloneFile;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.autoservice.VolumeIdentity;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.PidFile;
 import sfo.ops.share.importer.ShareImporter;
 import sfo.ops.share.importer.TargetImporter;
+import sfo.ops.snapshot.SnapshotFuzzing;
 import sfo.ops.volume.fs.ClaimFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
@@ -30,6 +34,7 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Nic;
@@ -68,7 +73,11 @@ final class FileParsers {
 
     private FileParsers() {}
 
-    private static Path file(String name, byte[] content) throws IOException {
+    static Path directory() throws IOException {
+        return Files.createDirectories(DIRECTORY);
+    }
+
+    static Path file(String name, byte[] content) throws IOException {
         Path file = DIRECTORY.resolve(name);
         Files.createDirectories(file.getParent());
         return Files.write(file, content);
@@ -100,6 +109,32 @@ final class FileParsers {
                 (group, share) -> Optional.empty(),
                 Instant.EPOCH);
         StandaloneFile.read(file("group.conf", input), top -> ApplyPlan.of(top, site, true));
+    }
+
+    /** The input is {@code KEY=VALUE}. */
+    static void setting(byte[] input) {
+        String[] parts = Fuzz.text(input).split("=", 2);
+        GroupSetting setting = Stream.of(GroupSetting.values())
+                .filter(known -> parts.length == 2 && known.key.equals(parts[0]))
+                .findFirst()
+                .orElseThrow(() -> new Invalid("key", parts[0], "a setting"));
+        setting.type.toFile(setting.type.parse(setting.option(), setting.type.fromFile(parts[1]), Instant.EPOCH));
+    }
+
+    static void restoreLog(byte[] input) throws IOException, HostException {
+        file(".sfo/snapshot-restore.json", input);
+        SnapshotFuzzing.restoreLog(DIRECTORY);
+    }
+
+    static void identity(byte[] input) throws IOException, HostException {
+        file(VolumeIdentity.FILE, input);
+        VolumeIdentity.read(DIRECTORY);
+    }
+
+    static void pid(byte[] input) throws IOException {
+        PidFile file = new PidFile(file("pid", input), pid -> true);
+        var unused = file.pid().orElseThrow(IOException::new);
+        file.forget();
     }
 
     static void claim(byte[] input) throws IOException, HostException {

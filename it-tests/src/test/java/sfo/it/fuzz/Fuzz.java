@@ -1,11 +1,14 @@
 package sfo.it.fuzz;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,11 +21,18 @@ import sfo.config.load.PeersFile;
 import sfo.config.load.Settings;
 import sfo.config.load.SettingsErrors;
 import sfo.ops.api.HostException;
+import sfo.ops.autoservice.CopyFuzzing;
 import sfo.ops.autoservice.ManifestProperties;
 import sfo.ops.autoservice.RestoreMark;
 import sfo.ops.iscsi.IscsiFuzzing;
+import sfo.ops.restore.StateFuzzing;
 import sfo.ops.share.nfs.NfsFuzzing;
 import sfo.ops.share.smb.SmbFuzzing;
+import sfo.ops.snapshot.SnapshotFuzzing;
+import sfo.ops.snapshot.files.SendStreams;
+import sfo.ops.volume.disk.KernelLogFuzzing;
+import sfo.ops.volume.drbd.kernel.DrbdSuperblock;
+import sfo.ops.volume.guard.StampFuzzing;
 import sfo.protocol.control.Frame;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.CopyManifest;
@@ -31,6 +41,7 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.model.SnapshotName;
 import sfo.protocol.peer.Hello;
 import sfo.protocol.peer.JoinRequest;
+import sfo.protocol.peer.Relay;
 
 /** Feeds one input to one parser. Anything but a result or that parser's refusal is thrown. */
 public final class Fuzz {
@@ -54,6 +65,43 @@ public final class Fuzz {
                     new Target(input -> Json.read(text(input), RestoreMark.class), UncheckedIOException.class)),
             Map.entry("snapshot-name", new Target(Fuzz::snapshotName, IOException.class)),
             Map.entry("nic", new Target(input -> Nic.parse(text(input)), Invalid.class)),
+            Map.entry(
+                    "btrfs-send",
+                    new Target(
+                            input -> SendStreams.btrfsPaths(new ByteArrayInputStream(input), () -> {}),
+                            IOException.class)),
+            Map.entry(
+                    "zfs-send",
+                    new Target(
+                            input -> SendStreams.zfsRanges(new ByteArrayInputStream(input), () -> {}),
+                            IOException.class)),
+            Map.entry("stamp", new Target(input -> StampFuzzing.read(text(input)), IOException.class)),
+            Map.entry("drbd-block", new Target(Fuzz::drbdBlock, IOException.class)),
+            Map.entry("kernel-log", new Target(input -> KernelLogFuzzing.read(text(input)), IOException.class)),
+            Map.entry("smb-change", new Target(input -> SmbFuzzing.change(parts(input, 3)), IOException.class)),
+            Map.entry(
+                    "copy-listing",
+                    new Target(
+                            input -> CopyFuzzing.listings(parts(input, 4), FileParsers.directory()),
+                            IOException.class)),
+            Map.entry("state-file", new Target(StateFuzzing::classify, IOException.class)),
+            Map.entry("restore-log", new Target(FileParsers::restoreLog, HostException.class)),
+            Map.entry("identity", new Target(FileParsers::identity, HostException.class)),
+            Map.entry("pid-file", new Target(FileParsers::pid, IOException.class)),
+            Map.entry("relay", new Target(Fuzz::relay, UncheckedIOException.class)),
+            Map.entry(
+                    "image-request",
+                    new Target(
+                            input -> SnapshotFuzzing.request(text(input), FileParsers.file("image", input)),
+                            UncheckedIOException.class)),
+            Map.entry(
+                    "image-chunks",
+                    new Target(
+                            input -> SnapshotFuzzing.replies(text(input), FileParsers.file("image", new byte[0])),
+                            UncheckedIOException.class,
+                            IOException.class,
+                            HostException.class)),
+            Map.entry("setting", new Target(FileParsers::setting, Invalid.class)),
             Map.entry("claim", new Target(FileParsers::claim, HostException.class)),
             Map.entry("mirror-record", new Target(FileParsers::mirrorRecord, HostException.class)),
             Map.entry("backup", new Target(BackupFuzzing::read, BadBackup.class)),
@@ -73,9 +121,9 @@ public final class Fuzz {
                             input -> IscsiFuzzing.probe(CannedServer.replying(input), input.length % 2 == 1),
                             IOException.class))));
 
-    record Target(Parser parser, Class<?> refusal, Class<?> otherRefusal) {
-        Target(Parser parser, Class<?> refusal) {
-            this(parser, refusal, refusal);
+    record Target(Parser parser, List<Class<?>> refusals) {
+        Target(Parser parser, Class<?>... refusals) {
+            this(parser, List.of(refusals));
         }
 
         /** False if the input was refused. */
@@ -84,7 +132,7 @@ public final class Fuzz {
                 parser.read(input);
                 return true;
             } catch (Exception e) {
-                if (!refusal.isInstance(e) && !otherRefusal.isInstance(e)) {
+                if (refusals.stream().noneMatch(refusal -> refusal.isInstance(e))) {
                     throw e;
                 }
                 return false;
@@ -108,6 +156,29 @@ public final class Fuzz {
 
     static String text(byte[] input) {
         return new String(input, StandardCharsets.UTF_8);
+    }
+
+    /** Splits the input of a parser that reads several texts. */
+    private static String[] parts(byte[] input, int count) throws IOException {
+        String[] parts = text(input).split("---\n", count);
+        if (parts.length < count) {
+            throw new IOException("too few parts");
+        }
+        return parts;
+    }
+
+    private static void drbdBlock(byte[] input) throws IOException {
+        DrbdSuperblock.parse(ByteBuffer.wrap(Arrays.copyOf(input, 4096)))
+                .orElseThrow(IOException::new)
+                .isOf("");
+    }
+
+    /** Covers only the envelopes. Akka parses their content. */
+    private static void relay(byte[] input) {
+        for (Relay.Envelope envelope : Json.read(text(input), Relay.class).messages()) {
+            Objects.requireNonNull(envelope.manifest());
+            Objects.requireNonNull(envelope.payload());
+        }
     }
 
     /** An accepted request becomes a line of the peers file, which must still load. */

@@ -22,8 +22,8 @@ final class DestinationMarks {
     static final String DIRECTORY = ".sfo/copy-of/";
 
     private static final Set<String> NOT_DATA = Set.of(".", ".sfo", "lost+found", ".zfs", SnapshotVolume.FOLDER);
-    private static final Pattern DELETED = Pattern.compile("(?m)^\\*deleting +(.+?)/?$");
-    private static final Pattern LISTED = Pattern.compile("(?m)^\\S{10} +[\\d,.]+ \\S+ \\S+ (.+)$");
+    static final Pattern DELETED = Pattern.compile("(?m)^\\*deleting +(.+?)/?$");
+    static final Pattern LISTED = Pattern.compile("(?m)^\\S{10} +[\\d,.]+ \\S+ \\S+ (.+)$");
 
     private final Rsync rsync;
     private final String target;
@@ -55,7 +55,7 @@ final class DestinationMarks {
         return paths(DELETED, upload(List.of(), with(filters, "--dry-run", "--delete", "--itemize-changes"), call));
     }
 
-    private static List<String> paths(Pattern line, String output) {
+    static List<String> paths(Pattern line, String output) {
         return line.matcher(output).results().map(found -> found.group(1)).toList();
     }
 

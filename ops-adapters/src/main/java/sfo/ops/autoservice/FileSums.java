@@ -32,7 +32,7 @@ record FileSums(Exec exec, Path directory, Path scratch) {
      * The file that stores a time shortly before the snapshot. A file modified after that time may have changed twice
      * within one second, so its checksum cannot be reused.
      */
-    private static final String SETTLED = RsyncCopy.FILE_SUMS + "-settled";
+    static final String SETTLED = RsyncCopy.FILE_SUMS + "-settled";
 
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyy/MM/dd HH:mm:ss").withZone(ZoneOffset.UTC);
@@ -66,7 +66,7 @@ record FileSums(Exec exec, Path directory, Path scratch) {
     }
 
     /** Merges the two sorted lists into the checksums that still hold, and the names of the other files. */
-    private void split(Path earlier, Path kept, Path changed) throws HostException {
+    void split(Path earlier, Path kept, Path changed) throws HostException {
         String settled = RunFiles.read(earlier.resolve(SETTLED));
         try (BufferedReader files = Files.newBufferedReader(directory.resolve(RsyncCopy.FILE_LIST), ISO_8859_1);
                 BufferedReader sums = Files.newBufferedReader(earlier.resolve(RsyncCopy.FILE_SUMS), ISO_8859_1);

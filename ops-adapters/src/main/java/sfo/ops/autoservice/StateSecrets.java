@@ -20,7 +20,7 @@ public final class StateSecrets {
 
     public static final List<String> DIRECTORIES = List.of("private", "state", "chap");
 
-    private static final Pattern NEEDED = Pattern.compile(
+    static final Pattern NEEDED = Pattern.compile(
             "private/(passdb|secrets)\\.tdb|state/(account_policy|group_mapping|share_info|winbindd_idmap)\\.tdb|chap/[^.].*");
 
     /** The offset at which a tdb's write locks begin. Lower offsets are used only to lock the tdb while opening it. */

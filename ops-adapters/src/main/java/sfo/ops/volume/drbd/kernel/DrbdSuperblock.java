@@ -43,6 +43,11 @@ public record DrbdSuperblock(long currentUuid, Optional<Integer> nodeId) {
             throw new HostException(
                     "cannot read the end of " + disk.path() + ": " + dump.err().strip());
         }
+        return parse(block);
+    }
+
+    /** @param block the disk's last 4 KiB */
+    public static Optional<DrbdSuperblock> parse(ByteBuffer block) {
         int magic = block.getInt(MAGIC_OFFSET);
         return List.of(MAGIC_8, MAGIC_8_UNCLEAN, MAGIC_9).contains(magic)
                 ? Optional.of(new DrbdSuperblock(
