@@ -71,12 +71,13 @@ public final class Timetable {
         Cron cron;
         try {
             cron = UNIX.parse(NICKNAMES.getOrDefault(schedule, schedule)).validate();
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+            // The library throws the latter for a range such as "1-/".
             throw new Invalid(
                     "schedule",
                     schedule,
                     "a cron expression of five fields (minute, hour, day, month, day of week), such as \"0 3 * * *\", or @daily ("
-                            + e.getMessage() + ")");
+                            + (e instanceof IllegalArgumentException ? e.getMessage() : "a field is incomplete") + ")");
         }
         return ExecutionTime.forCron(cron)
                 .nextExecution(after.atZone(ZoneId.of(AutoService.zone(zone))))
