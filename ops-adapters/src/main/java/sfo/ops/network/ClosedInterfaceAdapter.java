@@ -136,6 +136,10 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
         Namespace group = Namespace.of(resource.group());
         String slot = resource.definition().slot();
         announcer.stop(group, slot);
+        if (!group.isSound()) {
+            // A reboot has undone this step. The NIC may be gone since, or another one may have its name.
+            return;
+        }
         if (nic.use() == Nic.Use.SPARE) {
             ReentrantLock lock = free.spare(nic.device());
             lock.lock();
@@ -151,7 +155,7 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
                     Optional.of(new Mac(before.get(MAC))).filter(mac -> !ipvlan),
                     before.get(STATE).equals("up"));
             make(resource, before.get(NIC), ipvlan ? "ipvlan" : "macvlan", wanted, call);
-        } else if (group.isSound()) {
+        } else {
             List<String> lines = new ArrayList<>();
             if (ip.link(group, slot, call).isPresent()) {
                 lines.add("link set dev " + slot + " down");

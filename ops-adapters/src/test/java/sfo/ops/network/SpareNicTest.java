@@ -11,6 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.Adapter;
 import sfo.protocol.control.Views.NicView;
@@ -70,6 +71,22 @@ class SpareNicTest extends Sandbox {
         assertThat(capture.framesFrom(TestNetwork.MAC, V4, V6)).isEmpty();
         // The routes of a restored NIC may be listed in another order.
         assertThat(sorted(lan.dump("a"))).isEqualTo(sorted(host));
+    }
+
+    /** The namespace is gone and the NICs have other names, as after a reboot with changed hardware. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void revertAfterARebootChangesNoNic(boolean nameIsReused) throws Exception {
+        Facts before = closed.inspect(closedStep, call());
+        lan.revert("a", groupStep);
+        ip(lan.a, "link set eth1 name eth7");
+        if (nameIsReused) {
+            ip(lan.a, "link add eth1 type bridge", "link set eth1 up");
+        }
+        closed.revert(closedStep, before, call());
+        assertThat(lan.linkOfA("eth1").filter(Ip.Link::up).isPresent()).isEqualTo(nameIsReused);
+        assertThat(lan.linkOfA("eth1").map(Ip.Link::mac).orElse(""))
+                .isNotEqualTo(before.get(ClosedInterfaceAdapter.MAC));
     }
 
     private static List<String> sorted(String dump) {
