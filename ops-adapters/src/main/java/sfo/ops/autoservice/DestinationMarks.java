@@ -51,7 +51,8 @@ final class DestinationMarks {
         if (listing.ok()) {
             return paths(LISTED, listing.out());
         }
-        // A write-only destination, or one that does not exist yet, still reports what an upload would delete.
+        // The destination may be write-only, or not exist yet. List it with a dry-run upload, which reports
+        // every file that it would delete.
         return paths(DELETED, upload(List.of(), with(filters, "--dry-run", "--delete", "--itemize-changes"), call));
     }
 
@@ -73,7 +74,7 @@ final class DestinationMarks {
             try {
                 Path tree = scratch.resolve("tree");
                 Files.createDirectories(tree.resolve(DIRECTORY));
-                // A restore copies this mode to the volume's own .sfo.
+                // Keep the directory private, because a restore copies its mode to the volume's own .sfo.
                 RunFiles.folder(tree.resolve(".sfo"), "rwx------");
                 for (String directory : directories) {
                     Files.createDirectory(tree.resolve(directory));

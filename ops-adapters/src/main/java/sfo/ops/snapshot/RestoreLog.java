@@ -74,7 +74,7 @@ public record RestoreLog(Path root) {
      */
     public static Optional<Reason> holdingBack(Path volumes, String unit) throws HostException {
         for (Path root : RunFiles.list(volumes)) {
-            // A mounted snapshot, VOLUME@NAME, can contain the log of an earlier restore.
+            // Skip mounted snapshots (VOLUME@NAME), because they can contain the log of an earlier restore.
             Optional<RestoreState> state = volumes.relativize(root).toString().contains("@")
                     ? Optional.empty()
                     : new RestoreLog(root).unfinished();

@@ -25,7 +25,7 @@ public record SnapshotView(
     public static final String MANUAL = "manual";
     public static final String SCHEDULED = "scheduled";
     public static final String SYNC = "sync";
-    /** Holds what a restore replaced. */
+    /** The origin of a snapshot that preserves the data that a restore replaced. */
     public static final String RESTORE = "restore";
 
     public static final String OTHER = "other";

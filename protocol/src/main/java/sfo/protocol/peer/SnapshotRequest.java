@@ -30,7 +30,7 @@ public record SnapshotRequest(Verb verb, String group, String volume, String id,
     }
 
     /**
-     * A part of an image. The bytes between the requested offset and this one are zero.
+     * A part of an image. The bytes between the requested offset and this part's offset are zero.
      *
      * @param data in Base64
      * @param size of the whole image

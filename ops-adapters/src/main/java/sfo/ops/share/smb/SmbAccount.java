@@ -57,7 +57,7 @@ record SmbAccount(String name, Set<String> groups) {
             return Optional.empty();
         }
         boolean named = plain.group(1).isEmpty() ? name.equals(plain.group(2)) : groups.contains(plain.group(2));
-        // An anonymous session lacks some of the guest account's SIDs.
+        // A match is uncertain for a guest, because an anonymous session lacks some of the guest account's SIDs.
         return named && isGuest() ? Optional.empty() : Optional.of(named);
     }
 
