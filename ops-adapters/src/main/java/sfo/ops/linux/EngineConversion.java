@@ -61,6 +61,8 @@ record EngineConversion(String self, QemuMirror builtIn, DrbdMirror drbd) {
             if (builtIn.record(group, volume.name()).orElseThrow().role() == Role.SECONDARY) {
                 builtIn.closeTarget(group, pending.get(), false, call);
             }
+            // The state is not enough, because a volume with unreplicated writes stays SOLO on a wrong disk.
+            builtIn.verifyBacking(group, pending.get(), call);
             Sync sync = builtIn.state(group, pending.get(), call).sync();
             MirrorRecord last = builtIn.record(group, volume.name()).orElseThrow();
             drbd.takeOver(
