@@ -170,6 +170,25 @@ class PrimaryVolumeTest extends CommandsContract<PrimaryVolume> {
     }
 
     @Test
+    void revertAfterADaemonCrashLeavesAReplacedBackingClosed() throws Exception {
+        Facts before = adapter().inspect(resource(), call());
+        pair.b.promote(volume, claim(2, "b"));
+        pair.b.kill(volume);
+        Path image = pair.image("b");
+        Path original = Files.move(image, dir.resolve("original"));
+        run("mkswap", sparseFile(image, Files.size(original)));
+
+        assertThatThrownBy(() -> adapter().revert(resource(), before, call())).hasMessageContaining(image.toString());
+        assertThat(pair.b.side().coreDaemon.running()).isFalse();
+        assertThat(pair.b.state(volume).role()).isNotEqualTo(Role.PRIMARY);
+
+        Files.delete(image);
+        Files.move(original, image);
+        adapter().revert(resource(), before, call());
+        assertThat(pair.b.side().coreDaemon.running()).isTrue();
+    }
+
+    @Test
     void aFormerPrimaryThatReturnsGetsEverythingSinceItsContentIsNotKnown() throws Exception {
         pair.b.promote(volume, claim(2, "b"));
         pair.a.demote(volume, claim(1, "a"));
