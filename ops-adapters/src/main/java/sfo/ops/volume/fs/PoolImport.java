@@ -240,7 +240,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
             return;
         }
         Path point = Path.of(resource.mountPoint());
-        Optional<Zfs.Pool> ours = ours(zfs.pools(call), guid(resource, call), resource);
+        Optional<Zfs.Pool> ours = imported(resource, call);
         if (ours.isPresent()) {
             if (before.forcesUnmount()
                     && Mounts.at(point).map(Mounts.Mount::source).equals(ours.map(Zfs.Pool::name))) {
@@ -250,6 +250,18 @@ public final class PoolImport implements Adapter<ImportedPool> {
         }
         zfs.releaseDevice(name(resource), disk(resource), call);
         CreatedDirectories.remove(point, before.get("folder"));
+    }
+
+    /** The volume's pool, if it is imported. A stopped ZFS has no pools, but is an error if it has left a mount behind. */
+    private Optional<Zfs.Pool> imported(ImportedPool resource, Call call) throws HostException {
+        try {
+            return ours(zfs.pools(call), guid(resource, call), resource);
+        } catch (HostException e) {
+            if (Zfs.isStopped(e) && Mounts.at(Path.of(resource.mountPoint())).isEmpty()) {
+                return Optional.empty();
+            }
+            throw e;
+        }
     }
 
     /** Finds the volume's pool by GUID or, if its label is unreadable, by name and alternate root. */

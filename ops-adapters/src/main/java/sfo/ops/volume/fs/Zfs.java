@@ -126,6 +126,15 @@ public final class Zfs {
         return pools;
     }
 
+    /** Whether a command failed because the kernel module is not loaded, or zfs-fuse is not running. */
+    static boolean isStopped(HostException failure) {
+        return Stream.of(
+                        "ZFS modules are not loaded",
+                        "ZFS modules cannot be auto-loaded",
+                        "make sure that the zfs-fuse daemon is running")
+                .anyMatch(String.valueOf(failure.getMessage())::contains);
+    }
+
     public List<Dataset> datasets(String pool, Call call) throws HostException {
         List<Dataset> datasets = new ArrayList<>();
         for (String[] f : table(

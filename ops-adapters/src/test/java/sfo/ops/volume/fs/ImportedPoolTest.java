@@ -244,4 +244,17 @@ class ImportedPoolTest extends CommandsContract<ImportedPool> {
                 Facts.of("mounted", "no", "folder", dir.toString()),
                 call());
     }
+
+    @Test
+    void revertFailsWhileThePoolIsMountedAndItsDaemonIsUnreachable() throws Exception {
+        Facts before = pools.inspect(resource(), call());
+        pools.apply(resource(), call());
+        // Hide the daemon's socket.
+        zfs("mount", "-t", "tmpfs", "tmpfs", "/run/zfs");
+        assertThatThrownBy(() -> pools.revert(resource(), before, call()))
+                .isInstanceOfSatisfying(
+                        HostException.class, e -> assertThat(Zfs.isStopped(e)).isTrue());
+        zfs("umount", "/run/zfs");
+        pools.revert(resource(), before, call());
+    }
 }

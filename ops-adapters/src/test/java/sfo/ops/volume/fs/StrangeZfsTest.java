@@ -13,6 +13,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Samples;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
@@ -134,5 +136,19 @@ class StrangeZfsTest {
         Zfs failing = zfs("*) echo 'pool I/O is currently suspended' >&2; exit 1 ;;\n");
         assertThatThrownBy(() -> failing.ifKnown("written", "pool/tank", call()))
                 .hasMessageContaining("suspended");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "The ZFS modules are not loaded.",
+                "The ZFS modules cannot be auto-loaded.",
+                "connect: No such file or directory\nPlease make sure that the zfs-fuse daemon is running.\ninternal error: failed to initialize ZFS library"
+            })
+    void revertNeedsNoRunningZfs(String error) throws Exception {
+        PoolImport stopped = answering("*) echo '" + error + "' >&2; exit 1 ;;\n");
+        Path point = Files.createDirectories(Path.of(resource.mountPoint()));
+        stopped.revert(resource, Facts.of("mounted", "no", "folder", folder.toString()), call());
+        assertThat(point).doesNotExist();
     }
 }
