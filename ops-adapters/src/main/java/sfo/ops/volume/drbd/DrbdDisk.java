@@ -1,5 +1,7 @@
 package sfo.ops.volume.drbd;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
@@ -8,23 +10,29 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.DiskContent;
 import sfo.ops.volume.DiskIdFile;
+import sfo.ops.volume.disk.DeviceId;
 import sfo.protocol.model.Volume;
 
 /**
  * Guards the backing device of a DRBD resource. DRBD itself attaches any disk that has valid metadata, including
- * another resource's, and any disk at all if the metadata is external.
+ * another resource's, and any disk at all if the metadata is external. The disk is identified by the UUID of its
+ * file system or, until it has one, by its {@link DeviceId}.
  */
 final class DrbdDisk {
     private final Exec exec;
     private final DiskIdFile file;
+    /** Holds the device ID. It is a separate file, because earlier releases reject a {@link DiskIdFile} without a UUID. */
+    private final Path deviceIdFile;
+
     private final String group;
     private final Function<Volume, Optional<Path>> managed;
 
     /** @param managed the backing device of a managed volume */
-    DrbdDisk(Exec exec, DiskIdFile file, String group, Function<Volume, Optional<Path>> managed) {
+    DrbdDisk(Exec exec, DiskIdFile file, Path deviceIdFile, String group, Function<Volume, Optional<Path>> managed) {
         this.managed = managed;
         this.exec = exec;
         this.file = file;
+        this.deviceIdFile = deviceIdFile;
         this.group = group;
     }
 
@@ -34,36 +42,69 @@ final class DrbdDisk {
             DiskContent found = DiskContent.read(exec, device(volume, call), volume, call);
             if (found.suits(group, volume) && !found.uuid().isEmpty()) {
                 file.write(new DiskIdFile.Id(found.uuid(), ""));
+                DrbdFiles.delete(deviceIdFile);
             }
         }
     }
 
+    /** Records the device ID unless the UUID is known. Call when the disk is assigned to the volume. */
+    void learnDevice(Volume volume, Call call) throws HostException {
+        if (file.read().isEmpty()) {
+            DrbdFiles.write(deviceIdFile, deviceId(device(volume, call)));
+        }
+    }
+
     void requireSame(Volume volume, Call call) throws HostException {
-        Optional<DiskIdFile.Id> expected = file.read();
-        if (expected.isEmpty()) {
+        boolean hasUuid = file.read().isPresent();
+        if (!hasUuid && recordedDeviceId().isEmpty()) {
             return;
         }
         Path device = device(volume, call);
-        DiskContent found = DiskContent.read(exec, device, volume, call);
-        if (!found.uuid().equals(expected.get().uuid())) {
+        Optional<String> mismatch = mismatch(device, volume, call);
+        if (mismatch.isPresent()) {
             String resource = DrbdVolume.resource(volume);
             String remedy = volume.managedDrbd().isPresent()
                     ? ""
                     : ". Run drbdadm down " + resource
                             + " and put the right disk's /dev/disk/by-id path in the resource's configuration. If the disk"
-                            + " was replaced on purpose, run: drbdadm create-md " + resource + " && rm " + file.path();
-            throw new HostException(device + " is not the disk of volume " + group + "/" + volume.name() + ": found "
-                    + found.describe() + ", expected UUID " + expected.get().uuid() + remedy);
+                            + " was replaced on purpose, run: drbdadm create-md " + resource + " && rm "
+                            + (hasUuid ? file.path() : deviceIdFile);
+            throw new HostException(device + " is not the disk of volume " + group + "/" + volume.name() + ": "
+                    + mismatch.get() + remedy);
         }
     }
 
     /** Whether {@code device} has the recorded identity, or none is recorded. */
     boolean isSame(Path device, Volume volume, Call call) throws HostException {
-        Optional<DiskIdFile.Id> expected = file.read();
-        return expected.isEmpty()
-                || DiskContent.read(exec, device, volume, call)
-                        .uuid()
-                        .equals(expected.get().uuid());
+        return mismatch(device, volume, call).isEmpty();
+    }
+
+    private Optional<String> mismatch(Path device, Volume volume, Call call) throws HostException {
+        Optional<String> uuid = file.read().map(DiskIdFile.Id::uuid);
+        if (uuid.isPresent()) {
+            DiskContent found = DiskContent.read(exec, device, volume, call);
+            return uuid.filter(expected -> !expected.equals(found.uuid()))
+                    .map(expected -> "found " + found.describe() + ", expected UUID " + expected);
+        }
+        String found = deviceId(device);
+        return recordedDeviceId()
+                .filter(expected -> !expected.equals(found))
+                .map(expected -> "found " + (found.isEmpty() ? "no device ID" : found) + ", expected " + expected);
+    }
+
+    private Optional<String> recordedDeviceId() throws HostException {
+        return DrbdFiles.read(deviceIdFile).filter(id -> !id.isEmpty());
+    }
+
+    /** The ID in printable ASCII, so that it is read back unchanged. */
+    private static String deviceId(Path device) throws HostException {
+        try {
+            return Files.exists(device) && !Files.isRegularFile(device)
+                    ? DeviceId.of(device).replaceAll("\\P{Print}", "?")
+                    : "";
+        } catch (IOException e) {
+            throw new HostException("cannot identify " + device + ": " + e.getMessage(), e);
+        }
     }
 
     /** Refuses a disk with data that the first synchronisation would overwrite. */
@@ -80,6 +121,7 @@ final class DrbdDisk {
 
     void forget() throws HostException {
         file.delete();
+        DrbdFiles.delete(deviceIdFile);
     }
 
     Path device(Volume volume, Call call) throws HostException {

@@ -484,6 +484,9 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                     side.disk.requireBlank(volume, call);
                 }
             }
+            if (!ours && !now.isDetached()) {
+                side.disk.learnDevice(volume, call);
+            }
             if (!DrbdLink.hasSpares(volume)) {
                 side.connect(volume, call);
             }

@@ -281,6 +281,7 @@ final class DrbdProvisioning implements DrbdProvider {
         if (isServed(side)) {
             removeLayer(side, volume, call);
             side.file.save(side.file.need().of(volume));
+            side.disk.learnDevice(volume, call);
             side.addLayer(volume, call);
             side.admin(volume, call, "create-md", "--force");
             side.admin(volume, call, "attach");
@@ -289,6 +290,7 @@ final class DrbdProvisioning implements DrbdProvider {
         removeFormer(side, volume, call);
         // The record comes first, so that the clean-up after a failure knows what to remove.
         side.file.save(MirrorRecord.fresh(side.file.group, volume));
+        side.disk.learnDevice(volume, call);
         side.writeMetadata(volume, source, call);
     }
 

@@ -82,7 +82,7 @@ final class DrbdVolume {
         this.files = files;
         this.exec = exec;
         this.file = file;
-        this.disk = new DrbdDisk(exec, identity, file.group, this::backing);
+        this.disk = new DrbdDisk(exec, identity, file.sibling("device-id"), file.group, this::backing);
         errors = new DiskErrors(exec, file.sibling("disk-errors"));
         tunnel = new DrbdTunnel(exec, this);
         nodeId = new DrbdNodeId(exec, this);
@@ -295,6 +295,7 @@ final class DrbdVolume {
     void initialize(MirrorRecord record, Call call) throws HostException {
         disk.forget();
         disk.learn(record.volume(), call);
+        disk.learnDevice(record.volume(), call);
         uninitialized.set();
         file.save(record);
     }

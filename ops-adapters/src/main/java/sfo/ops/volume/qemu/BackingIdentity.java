@@ -1,15 +1,13 @@
 package sfo.ops.volume.qemu;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskContent;
+import sfo.ops.volume.disk.DeviceId;
 
 /**
  * What distinguishes a backing from any other disk, whatever its path. Stored as JSON beside the mirror record.
@@ -19,8 +17,6 @@ import sfo.ops.volume.DiskContent;
  */
 record BackingIdentity(String device, String content) {
     private static final String INODE = "inode ";
-    private static final List<String> SYSFS_IDS =
-            List.of("dm/uuid", "md/uuid", "wwid", "device/wwid", "serial", "device/serial", "loop/backing_file");
 
     static BackingIdentity of(Exec exec, Backing backing, Call call) throws HostException {
         DiskContent found = DiskContent.read(exec, backing.path(), backing.volume(), call);
@@ -28,34 +24,11 @@ record BackingIdentity(String device, String content) {
         try {
             return new BackingIdentity(
                     backing.isDevice()
-                            ? deviceId(backing.path())
+                            ? DeviceId.of(backing.path())
                             : INODE + Files.getAttribute(backing.path(), "unix:ino"),
                     content);
         } catch (IOException e) {
             throw new HostException("cannot identify " + backing.path() + ": " + e.getMessage(), e);
-        }
-    }
-
-    private static String deviceId(Path device) throws IOException {
-        long number = (long) Files.getAttribute(device, "unix:rdev");
-        long major = (number >> 8) & 0xfff;
-        long minor = (number & 0xff) | ((number >> 12) & 0xfff00);
-        Path disk = Path.of("/sys/dev/block", major + ":" + minor).toRealPath();
-        String partition = attribute(disk.resolve("partition"));
-        for (String name : SYSFS_IDS) {
-            String id = attribute(partition.isEmpty() ? disk.resolve(name) : disk.resolveSibling(name));
-            if (!id.isEmpty()) {
-                return partition.isEmpty() ? id : id + " partition " + partition;
-            }
-        }
-        return "";
-    }
-
-    private static String attribute(Path file) {
-        try {
-            return Files.readString(file, StandardCharsets.ISO_8859_1).strip();
-        } catch (IOException unsupported) {
-            return ""; // Not every kind of device has this attribute.
         }
     }
 
