@@ -7,10 +7,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Switch;
 import sfo.testing.Invariants;
 import sfo.testing.LongTest;
 
-/** Managed DRBD on used and unequal disks, and across orderly shutdowns. */
+/** Managed DRBD on used, unequal and lost disks, and across orderly shutdowns. */
 @LongTest
 class DrbdDisksIT extends Scenario {
     private static final String DISK = "/dev/loop20";
@@ -93,5 +94,56 @@ class DrbdDisksIT extends Scenario {
         b.sfo.awaitServing();
         records.writeAndVerify(b);
         cluster.awaitReady(b);
+    }
+
+    @Test
+    void aFormerPrimaryStepsDownWithoutItsDisk() {
+        serve(Machines.withDisks(32));
+        // A reboot removes the link, so the disk is then missing.
+        String plugIn = "ln -s " + a.disk().device() + " /dev/tank";
+        String erase = "dd if=/dev/zero of=" + a.disk().device() + " bs=1M count=32 conv=fsync";
+        a.sh(plugIn);
+        a.sfo.must("cdp create demo/tank --engine drbd --backing a=/dev/tank --backing b="
+                + b.disk().device());
+        records.writeAndVerify(a);
+        cluster.awaitReady(a);
+
+        // The disk returns late.
+        cluster.failOverTo(b);
+        awaitStandbyWith("MIRROR-FAILED");
+        a.sh(plugIn);
+        failBackAndVerify();
+
+        // A blank disk has taken its path.
+        cluster.failOverTo(b);
+        a.boot();
+        a.sh(erase + "; " + plugIn);
+        awaitStandbyWith("MIRROR-FAILED");
+        b.sfo.must("group replace demo a a -y");
+        failBackAndVerify();
+
+        // The disk was ahead of its replica, and its replacement has another path.
+        lan().unplug(b, Switch.storage(b));
+        a.sfo.awaitSync("SOLO");
+        cluster.failOverTo(b, "--accept-loss");
+        lan().heal();
+        awaitStandbyWith("MIRROR-DIVERGED");
+        a.sh(erase);
+        b.sfo.must("group replace demo a a -y --backing tank=" + a.disk().device());
+        failBackAndVerify();
+    }
+
+    /** Starts a. An undo reports the state of its replica only once it has stepped down. */
+    private void awaitStandbyWith(String code) {
+        cluster.start();
+        b.sfo.awaitDryRun(
+                reply -> reply.codes().contains(code) && !reply.codes().contains("HOME-BUSY"), "undo demo");
+    }
+
+    private void failBackAndVerify() {
+        records.writeAndVerify(b);
+        cluster.awaitReady(b);
+        cluster.failBack(b);
+        records.writeAndVerify(a);
     }
 }

@@ -198,8 +198,14 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
         if (prior.isPresent() && !served) {
             return next.again(prior.get());
         }
+        Optional<DrbdStatus> now = side.status(record.volume(), call);
+        if (now.isEmpty() && side.dependsOnMetadata(record) && !side.hasOwnMetadata(record.volume(), call)) {
+            // Keep the record of a stopped primary, whose state is read from the disk if that returns. Recording LOST
+            // could discard writes, and recording SOLO would report a split brain after every loss of a disk.
+            return next;
+        }
         // A primary that was mirrored until it lost power has no writes that its replica lacks.
-        return side.state(record, side.status(record.volume(), call), call).sync() == Sync.LOST
+        return side.state(record, now, call).sync() == Sync.LOST
                 ? next.was(Role.IDLE, Sync.LOST, side.file.lastAlive(record), record.boot())
                 : next.as(Role.IDLE, Sync.SOLO, record.since());
     }

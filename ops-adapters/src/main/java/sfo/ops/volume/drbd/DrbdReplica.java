@@ -43,6 +43,11 @@ record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
             throw new HostException(
                     "the replica of volume " + volume.name() + " has writes that the primary's disk has missed");
         }
+        if (alone && side.dependsOnMetadata(record)) {
+            // The disk may have been absent when the caller checked for writes that need an operator's consent.
+            side.file.save(record.as(Role.IDLE, Sync.SOLO, record.since()));
+            throw new HostException("volume " + volume.name() + " has writes that the primary never received");
+        }
         boolean diverged = alone && !discardable && (record.sync() == Sync.SOLO || record.role() == Role.PRIMARY);
         if (diverged) {
             keep(record, call);

@@ -1,5 +1,6 @@
 package sfo.ops.volume.drbd;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -185,10 +186,14 @@ final class DrbdVolume {
 
     /** Runs drbdadm on the connection to the other appliance only. A tiebreaker must stay connected to keep quorum. */
     String adminReplica(Volume volume, Call call, String... arguments) throws HostException {
+        return exec.need(call, replicaCommand(volume, call, arguments), "").strip();
+    }
+
+    private List<String> replicaCommand(Volume volume, Call call, String... arguments) throws HostException {
         List<String> argv = new ArrayList<>(List.of("drbdadm"));
         argv.addAll(List.of(arguments));
         argv.addAll(configured(volume, call).replicaConnections(volume));
-        return exec.need(call, argv, "").strip();
+        return argv;
     }
 
     private DrbdSettings configured(Volume volume, Call call) throws HostException {
@@ -252,13 +257,28 @@ final class DrbdVolume {
                 .anyMatch(identifiers -> identifiers.length > 1 && !identifiers[1].matches("0*"));
     }
 
+    /** Whether the volume's own disk is present, with readable metadata. Throws if a command cannot be run. */
+    boolean hasOwnMetadata(Volume volume, Call call) throws HostException {
+        Path device = disk.device(volume, call);
+        return Files.exists(device)
+                && exec.run(call, replicaCommand(volume, call, "get-gi"), "").ok()
+                && disk.isSame(device, volume, call);
+    }
+
+    /** Whether only DRBD's metadata can tell if this primary has acknowledged writes that its replica lacks. */
+    boolean dependsOnMetadata(MirrorRecord record) {
+        return record.role() == Role.PRIMARY
+                && record.sync() == Sync.REPLICATING
+                && !discardable.isSet()
+                && !detached.isSet();
+    }
+
     MirrorState state(MirrorRecord of, Optional<DrbdStatus> now, Call call) throws HostException {
-        boolean ended =
-                of.role() == Role.PRIMARY && now.filter(DrbdStatus::isPrimary).isEmpty();
+        boolean primary = now.filter(DrbdStatus::isPrimary).isPresent();
         return DrbdStates.of(
                 of,
                 now,
-                ended && !discardable.isSet() && !detached.isSet() && wroteAlone(of.volume(), call),
+                !primary && dependsOnMetadata(of) && wroteAlone(of.volume(), call),
                 now.isPresent() && hasDiverged(of.volume(), now.get(), call));
     }
 

@@ -1,0 +1,181 @@
+package sfo.ops.volume.drbd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static sfo.ops.Samples.GROUP;
+import static sfo.ops.Samples.claim;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.Samples;
+import sfo.ops.Sandbox;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.ManagedDrbd;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource.PrimaryVolume;
+import sfo.testing.HostTest;
+
+/** A reboot changes the disk at a resource's path. The disks are loop devices, and DRBD's answers are scripted. */
+@HostTest
+class DrbdDiskTest extends Sandbox {
+    private static final String STATUS = """
+            exists resource name:sfo-g1.tank role:Secondary suspended:no
+            exists device name:sfo-g1.tank volume:0 minor:100 disk:Inconsistent size:32768
+            """;
+    private static final List<String> MIRRORED = List.of("echo", "F245:0000:0000:0000:1:1");
+    private static final List<String> WROTE_ALONE = List.of("echo", "F245:BCE9:0000:0000:1:1");
+
+    private final String own = loopDevice("own", 40 << 20);
+    private final String other = loopDevice("other", 40 << 20);
+    private final Path path = Path.of("/dev", id + "-disk");
+    private final Volume manual = Samples.volume(
+            "tank", 32 << 20, Volume.FileSystem.EXT4, Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"));
+    private final Volume managed = manual.withManagedDrbd(
+            Optional.of(new ManagedDrbd("1", 100, Map.of("a", path.toString(), "b", "/dev/sdc"))));
+    private final List<String> words = new ArrayList<>();
+    private List<String> getGi = MIRRORED;
+    private DrbdMirror mirror;
+    private DrbdVolume side;
+
+    @BeforeEach
+    void start() throws Exception {
+        DrbdFiles files = new DrbdFiles(
+                "a",
+                () -> Map.of("a", "127.0.0.1", "b", "127.0.0.2"),
+                0,
+                false,
+                dir.resolve("drbd"),
+                dir.resolve("etc"),
+                dir.resolve("run"),
+                dir.resolve("driver"));
+        files.generateSecret(GROUP, managed);
+        mirror = new DrbdMirror(files.data(), "a", new Exec(this::script), Optional.of(files));
+        mirror.close(); // Stop the watcher, which would race with the scripted answers.
+        atEnd(() -> Files.deleteIfExists(path));
+        side = mirror.side(GROUP, "tank");
+        bootWith(own);
+    }
+
+    private List<String> script(List<String> argv) {
+        if (!argv.get(0).matches("drbd.*|dmsetup|modprobe|dmesg")) {
+            return argv;
+        }
+        words.addAll(argv);
+        if (argv.contains("get-gi")) {
+            return getGi;
+        }
+        if (argv.contains("--dry-run")) {
+            return List.of("echo", "drbdsetup new-resource sfo-g1.tank");
+        }
+        if (argv.contains("sh-ll-dev")) {
+            return List.of("echo", path.toString());
+        }
+        return List.of("printf", "%s", argv.contains("events2") && words.contains("attach") ? STATUS : "");
+    }
+
+    private void bootWith(Object disk) {
+        run("ln", "-sf", disk, path);
+        words.clear();
+    }
+
+    private void open(Volume volume) throws HostException {
+        mirror.openTarget(GROUP, volume, claim(2, "b"), false, call());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"manual", "managed", "converted"})
+    void aReplicaWithoutAFileSystemAttachesOnlyItsOwnDevice(String origin) throws Exception {
+        Volume volume = origin.equals("manual") ? manual : managed;
+        if (origin.equals("converted")) {
+            mirror.takeOver(MirrorRecord.fresh(GROUP, volume), call());
+        } else {
+            mirror.create(GROUP, volume, call());
+        }
+        bootWith(other);
+        assertThatThrownBy(() -> open(volume)).hasMessageContaining(path.toString());
+        assertThat(words).doesNotContain("create-md", "attach");
+
+        bootWith(own);
+        open(volume);
+        assertThat(words).contains("attach");
+    }
+
+    @Test
+    void aDiskCanBeReplacedBeforeItsFirstSync() throws Exception {
+        mirror.create(GROUP, managed, call());
+        bootWith(other);
+        mirror.create(GROUP, managed, call());
+        assertThat(words).contains("create-md", "attach");
+    }
+
+    @Test
+    void aRecordOfAnEarlierReleaseOpensWithoutADeviceId() throws Exception {
+        side.file.save(MirrorRecord.fresh(GROUP, managed));
+        open(managed);
+        assertThat(words).contains("attach");
+    }
+
+    private void wasPrimary(Sync sync) throws HostException {
+        run("mkfs.ext4", "-q", own);
+        side.disk.learn(managed, call());
+        side.file.save(MirrorRecord.fresh(GROUP, managed).under(claim(1, "a")).as(Role.PRIMARY, sync, Instant.now()));
+    }
+
+    private void stepDown() throws HostException {
+        mirror.primary()
+                .revert(new PrimaryVolume(GROUP, managed, "a", claim(1, "a")), Facts.of("served", "yes"), call());
+    }
+
+    private Sync sync() throws HostException {
+        return mirror.state(GROUP, managed, call()).sync();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"missing", "blank", "foreign"})
+    void onlyItsOwnDiskDecidesWhetherAFormerPrimaryHasDiverged(String disk) throws Exception {
+        wasPrimary(Sync.REPLICATING);
+        bootWith(disk.equals("missing") ? dir.resolve("nothing") : other);
+        getGi = disk.equals("foreign") ? MIRRORED : List.of("false");
+        stepDown();
+        assertThat(sync()).isEqualTo(Sync.FAILED);
+
+        bootWith(own);
+        getGi = MIRRORED;
+        assertThat(sync()).isEqualTo(Sync.LOST);
+        getGi = WROTE_ALONE;
+        assertThat(sync()).isEqualTo(Sync.SOLO);
+        assertThatThrownBy(() -> open(managed)).isInstanceOf(HostException.class);
+        assertThat(side.file.need().sync()).isEqualTo(Sync.SOLO);
+        assertThat(words).doesNotContain("create-md", "connect", "adjust");
+    }
+
+    @Test
+    void aStandalonePrimaryStaysDivergedWithoutItsDisk() throws Exception {
+        wasPrimary(Sync.SOLO);
+        Files.delete(path);
+        getGi = List.of("false");
+        stepDown();
+        assertThat(sync()).isEqualTo(Sync.SOLO);
+    }
+
+    @Test
+    void aCommandThatCannotRunFailsTheStepDown() throws Exception {
+        wasPrimary(Sync.REPLICATING);
+        getGi = List.of("/nowhere/drbdadm");
+        assertThatThrownBy(this::stepDown).hasMessageContaining("drbdadm");
+    }
+}
