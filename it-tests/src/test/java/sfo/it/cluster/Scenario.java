@@ -57,15 +57,18 @@ public abstract class Scenario {
     protected static ClusterSpec ownKernels() {
         return ClusterSpec.needing(Need.REAL_SERVERS, Need.OWN_KERNEL);
     }
-    /** Uses a new cluster in which nothing has power. */
+    /** Gives the test a new cluster whose appliances are all powered off. */
     protected final void create(ClusterSpec spec) {
         use(spec::create, Cluster::close);
     }
-    /** Uses a new cluster that serves the group. */
+    /** Gives the test a new cluster that already serves the group. */
     protected final void serve(ClusterSpec spec) {
         use(spec::serve, Cluster::close);
     }
-    /** Uses the serving cluster that this class's tests share. They all pass the same specification. */
+    /**
+     * Gives the test a serving cluster that it shares with the other tests of its class. All of those tests must pass
+     * the same specification.
+     */
     protected final void reuse(ClusterSpec spec) {
         ClusterPool pool = POOLS.computeIfAbsent(getClass(), owner -> new ClusterPool(spec));
         use(pool::take, pool::giveBack);
@@ -106,7 +109,7 @@ public abstract class Scenario {
     protected final Switch lan() {
         return cluster.real().network();
     }
-    /** The host of the clients that need no kernel of their own. */
+    /** The host that runs user-space client programs. */
     protected final Shell client() {
         return cluster.real().client();
     }

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import java.util.List;
 import java.util.Set;
 
-/** One agent's {@code sfo status --json}. Everything is missing or empty while the agent does not answer. */
+/** One agent's {@code sfo status --json}. If the agent did not answer, the accessors return missing or empty values. */
 public record Status(JsonNode json, String groupName) {
     public boolean answers() {
         return !json.isMissingNode();
@@ -64,7 +64,7 @@ public record Status(JsonNode json, String groupName) {
                         .allMatch(mirror -> mirror.path("sync").asText().equals("REPLICATING")
                                 && mirror.path("role").asText().equals(role));
     }
-    /** Whether every link holds writes when it breaks, which the replica vote needs. */
+    /** Whether every mirror is set to hold writes when its replication link breaks. The replica vote requires this. */
     public boolean holdsWrites() {
         return Set.copyOf(group().findValuesAsText("hold")).equals(Set.of("ON"));
     }

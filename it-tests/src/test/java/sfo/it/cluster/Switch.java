@@ -12,7 +12,7 @@ import sfo.it.harness.Faults;
  * Appliance {@code a} is on the ports {@code p0a} and {@code p1a}.
  */
 public final class Switch implements Network, Shell {
-    /** Every port, and the gateway. */
+    /** A wildcard that matches every port and the gateway. */
     public static final String ANY = "*";
 
     private final NamespaceLab lab;
@@ -56,7 +56,10 @@ public final class Switch implements Network, Shell {
     public void drop(Node node, String from, String to) {
         add(node, dropping(from, to));
     }
-    /** Drops what an appliance sends to the clients' network from any MAC address but its NIC's, until it is healed. */
+    /**
+     * Drops the frames that an appliance sends to the clients' network, unless their source is its NIC's own MAC
+     * address. The filter stays until the appliance is healed.
+     */
     public void filterMacs(Node node) {
         add(
                 node,
@@ -97,7 +100,7 @@ public final class Switch implements Network, Shell {
         affected.add(node);
         output("nft", "table bridge cut_" + node + " {\n" + chains + "}");
     }
-    /** Takes the carrier from both of an appliance's NICs. */
+    /** Unplugs both of an appliance's NICs, so that they lose carrier. */
     public void unplug(Node node) {
         unplug(node, front(node));
         unplug(node, storage(node));

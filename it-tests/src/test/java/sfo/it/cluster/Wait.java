@@ -35,7 +35,8 @@ public final class Wait {
                         "not within " + limit.toSeconds() + " s: " + description + "; last seen: " + value,
                         new TimeoutException());
             }
-            // Slow probes and long waits poll less often, or a slow machine would do nothing but answer.
+            // Poll less often if the probe is slow or the wait is long. Otherwise a slow machine would spend all its
+            // time answering probes.
             long took = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - asked);
             long factor = asked - began < TimeUnit.SECONDS.toNanos(2) ? 3 : 15;
             Unchecked.run(() -> Thread.sleep(Math.max(100, Math.min(factor * took, 1000))));

@@ -29,7 +29,10 @@ final class CannedServer {
         return ADDRESS;
     }
 
-    /** Each reply is a length of one byte and that many bytes. It gets its call's ID, which the fuzzer cannot guess. */
+    /**
+     * Answers RPC calls from {@code replies}, in which each reply is a length byte followed by that many bytes. The
+     * server adds the call's ID to each reply, because the fuzzer cannot guess it.
+     */
     static InetSocketAddress replyingToCalls(byte[] replies) {
         NEXT.set(client -> {
             DataInputStream calls = new DataInputStream(client.getInputStream());

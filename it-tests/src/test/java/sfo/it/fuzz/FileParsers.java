@@ -40,7 +40,7 @@ import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Volume;
 
-/** The parsers of files, each followed by the rules that use its result. */
+/** Fuzz targets for the file parsers. Each target also runs the rules that use the parsed result. */
 final class FileParsers {
     private static final Path DIRECTORY =
             Path.of("target", "fuzz", "files-" + ProcessHandle.current().pid()).toAbsolutePath();

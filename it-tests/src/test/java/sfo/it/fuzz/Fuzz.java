@@ -43,7 +43,10 @@ import sfo.protocol.peer.Hello;
 import sfo.protocol.peer.JoinRequest;
 import sfo.protocol.peer.Relay;
 
-/** Feeds one input to one parser. Anything but a result or that parser's refusal is thrown. */
+/**
+ * Feeds one input to one parser. The parser must return or throw one of its expected exceptions. Any other exception
+ * propagates as a finding.
+ */
 public final class Fuzz {
     interface Parser {
         void read(byte[] input) throws Exception;
@@ -142,7 +145,10 @@ public final class Fuzz {
 
     private Fuzz() {}
 
-    /** Loads the target's classes before Jazzer starts its clock. Instrumenting them takes longer than an input may. */
+    /**
+     * Loads the target's classes before Jazzer starts its clock. Instrumenting them takes longer than the time limit
+     * for one input.
+     */
     public static void fuzzerInitialize() throws Exception {
         fuzzerTestOneInput(Files.readAllBytes(
                 INPUTS.resolve(System.getProperty("sfo.fuzz")).resolve("seed")));

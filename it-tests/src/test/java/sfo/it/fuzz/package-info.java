@@ -1,2 +1,5 @@
-/** The targets of {@code it-tests/bin/fuzz}. Those that need a package-private class are in that class's package. */
+/**
+ * The targets of {@code it-tests/bin/fuzz}. A target that needs a package-private class is in that class's package
+ * instead.
+ */
 package sfo.it.fuzz;

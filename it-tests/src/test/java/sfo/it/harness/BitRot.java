@@ -1,6 +1,6 @@
 package sfo.it.harness;
 
-/** Damages a backing as a faulty disk does: without a write that the appliance could see. */
+/** Simulates silent corruption of a volume's backing storage: the data changes, but the appliance sees no write. */
 public final class BitRot {
     private BitRot() {}
 

@@ -8,7 +8,7 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.Shell;
 import sfo.it.cluster.Unchecked;
 
-/** An appliance's management controller: OpenIPMI's simulator, which really cuts the appliance's power. */
+/** A simulated IPMI management controller (OpenIPMI). A power-off request cuts the test appliance's power. */
 public final class Controller implements AutoCloseable {
     public static final String ADDRESS = "127.0.0.9";
     public static final int PORT = 9623;
@@ -18,7 +18,10 @@ public final class Controller implements AutoCloseable {
     private final Thread powerSwitch;
     private final Path requests;
 
-    /** @param peer reaches the controller on its own loopback, at {@value #ADDRESS} */
+    /**
+     * @param peer the appliance that uses the controller, which listens on that appliance's loopback at
+     *     {@value #ADDRESS}
+     */
     public Controller(Node appliance, Node peer, Path directory) throws IOException {
         Path power = Files.writeString(Files.createDirectories(directory).resolve("power"), "power:1\n");
         requests = directory.resolve("requests");

@@ -15,12 +15,13 @@ import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.opentest4j.TestAbortedException;
 
 /**
- * The crash points of one failover and its undo. Each is a value of {@code -Dsfo.crash}: {@code [undo-]POINT:STEP}.
+ * The crash points of one failover and its undo. Each is a value of {@code -Dsfo.crash}: {@code [undo-]POINT:STEP}. In
+ * the undo, the giver is the appliance that releases the group, and the receiver is the home that takes it back.
  *
- * @param what what fails at each point
+ * @param what whether only the agent or the whole appliance crashes at each point
  * @param recovery the survivor's second crash, while it recovers; empty if no step remains
  * @param giverAgain the giver's second crash; not reached if the undo never began, or the receiver crashes first
- * @param receiverAgain the receiver's second crash; not reached if it had opened its interfaces
+ * @param receiverAgain the receiver's second crash; not reached if its failover interfaces were already up
  */
 public record CrashRound(
         Loss what,
@@ -44,8 +45,8 @@ public record CrashRound(
     }
 
     /**
-     * Selects a sample of the rounds, or all with {@code -Dsfo.crash.all=true}. {@code -Dsfo.crash.rounds} sets their number, and
-     * {@code -Dsfo.crash.from} skips that many.
+     * Selects a sample of the rounds, or all with {@code -Dsfo.crash.all=true}. {@code -Dsfo.crash.rounds} sets how
+     * many rounds run, and {@code -Dsfo.crash.from=N} skips the first N.
      */
     public static <T> Stream<T> asked(List<T> all, int sample) {
         int rounds = Integer.getInteger("sfo.crash.rounds", Boolean.getBoolean("sfo.crash.all") ? all.size() : sample);
@@ -57,7 +58,11 @@ public record CrashRound(
         return all.stream().skip(from).limit(rounds);
     }
 
-    /** Derives the rounds from a plan, so that new steps are covered automatically. They combine every crash point of every step with both losses, and {@link #asked} selects among them. {@code -Dsfo.crash.only=LOSS,FAILOVER,RECOVERY,GIVER,AGAIN,RECEIVER,AGAIN} runs a single round. */
+    /**
+     * Derives the rounds from a plan, so that new steps are covered automatically. They combine every crash point of
+     * every step with an agent crash and with a power cut, and {@link #asked} selects among them.
+     * {@code -Dsfo.crash.only=LOSS,FAILOVER,RECOVERY,GIVER,AGAIN,RECEIVER,AGAIN} runs a single round.
+     */
     public static Stream<DynamicTest> tests(List<JsonNode> plan, int rounds, ThrowingConsumer<CrashRound> play) {
         List<String> only = List.of(System.getProperty("sfo.crash.only", "").split(",", -1));
         if (only.size() == 7) {
@@ -84,7 +89,7 @@ public record CrashRound(
         int every = receiver.size() * Loss.values().length;
         List<DynamicTest> tests = new ArrayList<>();
         for (int i = 0; i < every; i++) {
-            // Each point is combined with both losses.
+            // Use each point twice: for an agent crash and for a power cut.
             int point = i / Loss.values().length;
             Loss what = Loss.values()[i % Loss.values().length];
             String survivor = failover.get(point % failover.size());
@@ -97,7 +102,8 @@ public record CrashRound(
                     giving,
                     recovery(giving, what, needs, random),
                     receiving,
-                    // Always pass APPLIANCE: a receiver that has not opened rolls back even if only its agent crashed.
+                    // Always pass APPLIANCE. Until its interfaces are up, a receiver rolls back after an agent crash,
+                    // just as it does after a power cut.
                     recovery(receiving, Loss.APPLIANCE, needs, random));
             String name = "seed " + seed + ", " + (i + 1) + " of " + every + ": " + round;
             tests.add(DynamicTest.dynamicTest(name, () -> {

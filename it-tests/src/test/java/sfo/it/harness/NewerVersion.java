@@ -90,7 +90,7 @@ public final class NewerVersion {
 
     private NewerVersion() {}
 
-    /** All events of an entity in the journal of an agent that does not run. */
+    /** All events of an entity in an agent's journal. The agent must be stopped. */
     public static List<StoredEvent> events(Path data, String entity) throws Exception {
         return with(data, entity, 0);
     }

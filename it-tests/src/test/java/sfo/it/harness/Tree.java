@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** The files of an embedded host and their content, read without the product. */
 public final class Tree {
     private static final Pattern CLAIM = Pattern.compile("\"claim\"\\s*:\\s*\\{[^}]*}");
-    /** The export of a replica that has lost its primary. */
+    /** Matches the export field in the state of a replica that has lost its primary. */
     private static final Pattern EXPORT = Pattern.compile("\"export\":\"[^\"]*\",\"peer\":\"\"");
 
     /** The fields that differ between two connections of one mirror. */
@@ -56,7 +56,7 @@ public final class Tree {
         return replicas(Tree::unclaimed);
     }
 
-    /** Also ignores that the mirror has a new connection. */
+    /** Ignores the same as {@code afterRollback()}, and also the fields that change when a mirror reconnects. */
     public Tree afterUndo() {
         return replicas(text -> MIRROR.matcher(unclaimed(text)).replaceAll("ANY"));
     }

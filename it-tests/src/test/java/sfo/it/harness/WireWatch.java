@@ -39,7 +39,8 @@ public final class WireWatch implements AutoCloseable {
 
     private void sample() {
         List<Node> nodes = answering.get();
-        // The appliances are read one after the other, so an overlap counts only if it persists.
+        // The appliances are read one after the other, so a handover can look like an overlap. Read again to confirm
+        // it.
         samples.add(nodes.size() > 1 ? answering.get() : nodes);
     }
 

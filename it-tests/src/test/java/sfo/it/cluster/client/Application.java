@@ -16,7 +16,10 @@ import sfo.it.cluster.Unchecked;
 import sfo.it.cluster.Wait;
 import sfo.ops.exec.Exec;
 
-/** A program on a kernel client. Its acknowledgements are kept here, so they survive the client's power cut. */
+/**
+ * A program on a kernel client. The test's JVM records which changes were acknowledged, so that this list survives a
+ * power cut of the client.
+ */
 final class Application implements Workload {
     private static final String ACKNOWLEDGED = "ok ";
     private static final AtomicInteger DIRECTORIES = new AtomicInteger();

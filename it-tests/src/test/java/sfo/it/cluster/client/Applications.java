@@ -35,7 +35,10 @@ public final class Applications {
                 List::isEmpty);
     }
 
-    /** Runs an event, and waits until all programs work again. Prints their waits and errors, also if that fails. */
+    /**
+     * Runs an event, and waits until all programs work again. Prints each program's delays and errors, even if the
+     * event or the wait fails.
+     */
     public void observe(String description, Consumer<String> print, Runnable event) {
         long since = System.nanoTime();
         try {

@@ -48,7 +48,7 @@ public final class KernelClient implements MachineShell {
         return client;
     }
 
-    /** Boots, without mounts, unless the client has power. */
+    /** Boots the client if it is powered off. Earlier mounts are not restored. */
     public void switchOn() {
         if (!machine.hasPower()) {
             machine.boot();
@@ -56,7 +56,7 @@ public final class KernelClient implements MachineShell {
         }
     }
 
-    /** The servers are not told, and keep the client's state. */
+    /** Powers the client off without notifying the servers, so they keep their state for this client. */
     public void cutPower() {
         machine.cutPower();
     }

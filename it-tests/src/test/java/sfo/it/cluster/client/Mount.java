@@ -52,21 +52,24 @@ public final class Mount {
         return start(program, program.pause());
     }
 
-    /** @param pause between two changes, instead of the program's default */
+    /** @param pause the delay between two changes, which overrides the program's default */
     public RunningClient start(Program program, Duration pause) {
         Application application = client.cluster.closeAtEnd(new Application(this, program, pause));
         application.start();
         return new RunningClient(application, pause);
     }
 
-    /** Starts a program that may never succeed. */
+    /** Starts a program without waiting for its first change, which might never succeed. */
     public RunningClient attempt(Program program) {
         Application application = client.cluster.closeAtEnd(new Application(this, program, program.pause()));
         application.launch();
         return new RunningClient(application, program.pause());
     }
 
-    /** Runs a script in a new mount, so that no cache of the client answers. A client without power boots first. */
+    /**
+     * Runs a script in a new mount, so that its reads bypass the client's caches. Boots the client first if it is
+     * powered off.
+     */
     Exec.Output readAfresh(String script) {
         client.switchOn();
         String fresh = switch (protocol) {

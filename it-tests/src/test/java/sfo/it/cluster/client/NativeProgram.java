@@ -11,7 +11,10 @@ import sfo.it.cluster.Unchecked;
 public final class NativeProgram {
     private NativeProgram() {}
 
-    /** Compiles a resource of a class, once for each cluster, and returns a path that all of its hosts can run. */
+    /**
+     * Compiles a C source file from the class path, once for each cluster. Returns the path of the executable, which is
+     * valid on all of the cluster's hosts.
+     */
     public static synchronized Path compile(Cluster cluster, Class<?> owner, String resource, String gccOptions) {
         Path source = cluster.folder().resolve(resource);
         Path program = Path.of(source + ".out");

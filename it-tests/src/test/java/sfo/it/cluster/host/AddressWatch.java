@@ -49,7 +49,7 @@ public final class AddressWatch implements AutoCloseable {
         return neighbour.split("lladdr ")[1].split(" ")[0];
     }
 
-    /** When the switch received such frames from an appliance. */
+    /** The times at which the switch received a frame that this appliance sent from the failover IP or MAC address. */
     public List<Instant> times(Node node) {
         return times(node, usesAddress);
     }
@@ -67,7 +67,10 @@ public final class AddressWatch implements AutoCloseable {
                 .toList();
     }
 
-    /** The senders in order, without repetitions: {@code a, b, a} after a failover and its undo. */
+    /**
+     * The appliances that used the address, in order, with consecutive repeats merged. For example, a failover and its
+     * undo give {@code a, b, a}.
+     */
     public List<Node> turns() {
         Map<Instant, Node> senders = new TreeMap<>();
         cluster.members().forEach(member -> times(member).forEach(time -> senders.put(time, member)));

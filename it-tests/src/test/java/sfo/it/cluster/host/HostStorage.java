@@ -10,7 +10,10 @@ import sfo.it.cluster.Wait;
 public final class HostStorage {
     private HostStorage() {}
 
-    /** Gives all members, which must have power, one disk of 64 MiB. Returns its path, a link like those in /dev/disk. */
+    /**
+     * Creates a 64 MiB disk that all members share. The members must be powered on. Returns the disk's path, which is a
+     * symbolic link like those in /dev/disk.
+     */
     public static String sharedDisk(Cluster cluster) {
         Path disk = cluster.folder().resolve("lun");
         Shell.LOCAL.output("truncate", "-s", "64M", disk.toString());

@@ -12,7 +12,10 @@ public final class AgentUnit {
                 node.sh("systemctl show --value --property=MainPID sfo-agent").strip());
     }
 
-    /** Signals the agent. If that ends it, systemd does not restart it, which matches the other back ends. */
+    /**
+     * Signals the agent. After KILL or TERM, also stops the unit so that the agent stays down, as on the other back
+     * ends.
+     */
     static void signal(Node node, String signal) {
         if (node.agentRuns()) {
             node.sh("kill -" + signal + " " + pid(node)

@@ -64,7 +64,7 @@ public final class ContainerNode extends Node {
     /**
      * A cluster of containers.
      *
-     * @param packages what their image has besides the product's dependencies, as in a Depends field
+     * @param packages the packages to install besides the product's dependencies, in the syntax of a Depends field
      * @param versions the Debian versions of a, b and, if there is a third, the witness
      */
     public static ClusterSpec cluster(String packages, int... versions) {

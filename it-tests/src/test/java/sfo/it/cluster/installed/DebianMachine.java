@@ -10,7 +10,7 @@ import sfo.it.cluster.NamespaceCluster;
 import sfo.it.cluster.Unchecked;
 import sfo.it.cluster.machine.UserModeLinux;
 
-/** Boots a copy of a disk of {@code it-tests/bin/machine-image}. Its console shows the journal. */
+/** Boots a copy of a disk image built by {@code it-tests/bin/machine-image}. The console shows the systemd journal. */
 final class DebianMachine extends UserModeLinux {
     private static final int MEMORY_MEBIBYTES = 1024;
 

@@ -40,7 +40,7 @@ public final class InstalledNode extends MachineNode {
                 .replace(home().resolve("data").toString(), data().toString()));
     }
 
-    /** For appliances of a cluster with {@link sfo.it.cluster.Need#INSTALLED_SYSTEM}. */
+    /** Casts a node, which must belong to a cluster with {@link sfo.it.cluster.Need#INSTALLED_SYSTEM}. */
     public static InstalledNode of(Node node) {
         return (InstalledNode) node;
     }

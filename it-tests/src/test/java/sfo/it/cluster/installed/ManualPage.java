@@ -63,7 +63,7 @@ public final class ManualPage {
         return List.copyOf(remaining);
     }
 
-    /** All steps, for a part whose prompts name no host. */
+    /** The remaining steps as one shell script. Use it for a section whose prompts have no host name. */
     public String script() {
         return remaining.stream().map(Step::command).collect(Collectors.joining("\n"));
     }
@@ -73,7 +73,9 @@ public final class ManualPage {
         return find("apt install \\S+\\.deb (.*)", text).replace(" ", ", ");
     }
 
-    /** Runs the next steps, up to the first that contains {@code last}, and returns the output of that one. */
+    /**
+     * Runs the next steps, up to and including the first step that contains {@code last}. Returns that step's output.
+     */
     public String runThrough(String last, Cluster cluster, Shell client) {
         while (!remaining.isEmpty()) {
             installTogether(cluster, client);

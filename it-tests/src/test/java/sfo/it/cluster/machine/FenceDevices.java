@@ -28,7 +28,9 @@ public final class FenceDevices {
         }
     }
 
-    /** Whether a peer has switched the appliance off since its last boot. False if it has no device. */
+    /**
+     * Whether a peer has switched the appliance off since its last boot. False if the appliance has no fence device.
+     */
     public static boolean hasFenced(Node node) {
         Path state = stateFile(node);
         return Files.exists(state)

@@ -16,7 +16,10 @@ public final class LeaseModules {
 
     private LeaseModules() {}
 
-    /** Gives them to the cluster's machines, before the first boot. The first call builds them from Debian's source. */
+    /**
+     * Installs the modules on the cluster's machines. Call it before the first boot. The first call builds the modules
+     * from Debian's kernel source.
+     */
     public static void install(Cluster cluster) {
         List<String> build = List.of(
                 UserModeLinux.TARGET.resolveSibling("bin/kernel-modules").toString(), DIRECTORY);

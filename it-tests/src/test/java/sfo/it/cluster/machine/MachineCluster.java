@@ -8,7 +8,10 @@ import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.NamespaceCluster;
 import sfo.it.cluster.Node;
 
-/** A cluster whose members are machines. The witness needs no kernel of its own, and stays in namespaces. */
+/**
+ * A cluster whose members are user-mode Linux machines. The witness needs no separate kernel, so it runs in namespaces
+ * on this host.
+ */
 public class MachineCluster extends NamespaceCluster {
     public MachineCluster(ClusterSpec spec) throws Exception {
         this(spec, MachineNode::new);

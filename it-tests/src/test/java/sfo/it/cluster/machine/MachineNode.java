@@ -21,13 +21,16 @@ import sfo.it.cluster.Unchecked;
 import sfo.it.cluster.Wait;
 import sfo.it.harness.Faults;
 
-/** An appliance with a kernel of its own and this host's programs. Only its data directory and its disks survive a power cut. */
+/**
+ * An appliance that runs this host's programs on a separate kernel. Only its data directory and its disks survive a
+ * power cut.
+ */
 public class MachineNode extends Node implements MachineShell {
     private static final int MEMORY_MEBIBYTES = 768;
 
     /**
-     * The boot script. It creates and deletes a network namespace, because the first one leaves a mount behind, which a
-     * host dump would blame on the agent.
+     * The boot script. Creating the first network namespace leaves a mount behind, so the script creates and deletes a
+     * namespace. Otherwise a comparison of host dumps would attribute that mount to the agent.
      */
     private static final String PREPARE = """
             modprobe -a ext4 fuse macvlan loop drbd dm-mod
@@ -73,7 +76,7 @@ public class MachineNode extends Node implements MachineShell {
         this.machine = machine;
     }
 
-    /** For members of a cluster with {@link sfo.it.cluster.Need#OWN_KERNEL}. */
+    /** Casts a member, which must belong to a cluster with {@link sfo.it.cluster.Need#OWN_KERNEL}. */
     public static MachineNode of(Node member) {
         return (MachineNode) member;
     }

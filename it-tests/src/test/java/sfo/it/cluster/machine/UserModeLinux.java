@@ -27,11 +27,13 @@ import sfo.it.cluster.Wait;
 import sfo.ops.exec.Exec;
 
 /**
- * A machine on a cluster's switch, whose kernel is a process of this host. Its NICs are on the clients' network
- * (10.77.0.N), the storage network (10.78.0.N) and a network for the test's commands (10.79.0.N), which no fault affects.
+ * A machine whose kernel runs as a process on this host. Its NICs connect through the cluster's switch to the clients'
+ * network (10.77.0.N), the storage network (10.78.0.N) and a network for the test's commands (10.79.0.N). Injected
+ * faults never affect the command network.
  *
- * <p>By default, it sees the host's files, and forgets its changes to them at a power cut. Only the cluster's directory is
- * writable for both. A machine with another root must run {@code perl remote.pl serve 10.79.0.N:7000}.
+ * <p>By default, the machine sees the host's files, and its changes to them are lost at a power cut. Only writes to the
+ * cluster's directory reach the host. A machine that boots another root file system must run
+ * {@code perl remote.pl serve 10.79.0.N:7000}.
  */
 public class UserModeLinux implements Shell, AutoCloseable {
     /** The exit code of a command whose machine has no power, or loses it. */
@@ -126,7 +128,7 @@ public class UserModeLinux implements Shell, AutoCloseable {
         return "02:5f:00:00:%02x:%02x".formatted(nic, number);
     }
 
-    /** Its directory on this host, which contains {@code remote.pl} and {@code console.log}. */
+    /** The machine's directory on this host, which contains {@code remote.pl} and {@code console.log}. */
     public final Path home() {
         return shared.resolve(name);
     }
@@ -135,7 +137,10 @@ public class UserModeLinux implements Shell, AutoCloseable {
         return home().resolve(FORWARDED_PORT + ".sock");
     }
 
-    /** The kernel, or a command that replaces itself with it. It runs in a mount namespace of its own. */
+    /**
+     * The command that starts the kernel, either directly or through a wrapper that calls exec. It runs in a separate
+     * mount namespace.
+     */
     protected List<String> kernel() {
         return List.of(
                 TARGET.resolveSibling("bin/uml/linux.uml").toString(), "quiet", "uml_dir=" + home().resolve("memory"));
@@ -168,7 +173,7 @@ public class UserModeLinux implements Shell, AutoCloseable {
         return disk;
     }
 
-    /** Returns when the machine runs commands. */
+    /** Powers the machine on, and waits until it accepts commands. */
     public final void boot() {
         switchOn();
         awaitBoot(Wait.LIMIT);

@@ -6,8 +6,9 @@ import sfo.it.cluster.Disk;
 import sfo.testing.SimulatedDisk;
 
 /**
- * A machine's data disk, attached through vhost-user. A ubd device would not do: its driver drops flushes, and one that hangs
- * stops all others. QEMU passes on a flush only if something was written since the last one.
+ * A machine's data disk, attached through vhost-user. A ubd device is unsuitable: its driver drops flushes, and a hung
+ * ubd device blocks all other ubd devices. QEMU forwards a flush only if something was written since the previous
+ * flush.
  */
 final class VirtioDisk implements Disk {
     /** Virtio device type 2 is a block device. */
@@ -43,7 +44,10 @@ final class VirtioDisk implements Disk {
         this.drive = new SimulatedDisk(directory, (long) mebibytes << 20);
     }
 
-    /** Returns a prefix for the kernel's command line, which starts a daemon that ends with the machine. */
+    /**
+     * Returns a wrapper command for the kernel. The wrapper starts this disk's storage daemon, which exits with the
+     * machine.
+     */
     List<String> switchOn() {
         return List.of("sh", "-ec", SERVE, drive.listen().toString());
     }

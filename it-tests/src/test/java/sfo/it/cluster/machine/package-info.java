@@ -1,4 +1,4 @@
-/** The back end whose members have kernels of their own, in user-mode Linux. */
+/** The back end in which each member runs a separate user-mode Linux kernel. */
 @NullMarked
 package sfo.it.cluster.machine;
 
