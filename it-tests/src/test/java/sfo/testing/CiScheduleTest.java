@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 
-/** Which steps {@code .ci/run} starts and stops. The steps themselves are stand-ins. */
+/** Tests which steps {@code .ci/run} starts and stops, using fake steps. */
 @LongTest
 class CiScheduleTest {
     @TempDir

@@ -18,7 +18,7 @@ import org.junit.platform.engine.UniqueId;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 
-/** Tier selection, and the summary that fails a run which proves nothing. */
+/** Tests how tiers and slices select tests, and when the test summary fails a run. */
 class TiersTest {
     @TempDir
     Path root;

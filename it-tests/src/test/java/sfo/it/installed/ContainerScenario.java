@@ -11,7 +11,10 @@ import sfo.it.cluster.client.Protocol;
 import sfo.it.cluster.installed.ContainerNode;
 import sfo.it.cluster.installed.ManualPage;
 
-/** The base of scenarios that set up Debian containers by a page of the manual, while a kernel client writes to the share. */
+/**
+ * The base of scenarios that set up Debian containers by following a page of the manual, while a kernel client writes
+ * to the share.
+ */
 @SuppressWarnings("NullAway.Init")
 abstract class ContainerScenario extends Scenario {
     static final String GETTING_STARTED = "start/getting-started.md";
@@ -19,7 +22,10 @@ abstract class ContainerScenario extends Scenario {
     ManualPage page;
     RunningClient writer;
 
-    /** Boots a and b, which have only the packages that the page names. A third version adds a witness without power. */
+    /**
+     * Boots a and b with only the packages that the page lists. If a third Debian version is given, also creates a
+     * witness and leaves it powered off.
+     */
     final void open(String path, int... debianVersions) {
         ManualPage manual = ManualPage.read(path);
         open(manual, manual.packages(), debianVersions);

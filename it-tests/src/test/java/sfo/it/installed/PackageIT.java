@@ -11,7 +11,10 @@ import sfo.it.cluster.installed.Distribution;
 import sfo.it.cluster.installed.ManualPage;
 import sfo.testing.LongTest;
 
-/** The package's maintainer scripts on a serving pair, with Debian 12 beside 13. */
+/**
+ * Tests the package's maintainer scripts on a serving pair, in which one appliance runs Debian 12 and the other Debian
+ * 13.
+ */
 @Tag("I4")
 @Tag("I5")
 @LongTest

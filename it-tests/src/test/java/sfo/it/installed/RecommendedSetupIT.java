@@ -21,7 +21,10 @@ import sfo.it.cluster.installed.ManualPage;
 import sfo.it.cluster.installed.RemoteDashboard;
 import sfo.testing.LongTest;
 
-/** Executes the manual's production setup with encrypted DRBD on Debian 13, under kernel clients, and prints how long they wait. */
+/**
+ * Executes the manual's production setup with encrypted DRBD on Debian 13 while kernel clients use it. Prints how long
+ * the clients wait at each event.
+ */
 @Tag("I4")
 @LongTest
 class RecommendedSetupIT extends Scenario {

@@ -11,7 +11,7 @@ import sfo.it.cluster.installed.ContainerNode;
 import sfo.it.cluster.installed.ManualPage;
 import sfo.testing.LongTest;
 
-/** The agent and the units of a group under systemd, on Debian 12 beside 13. */
+/** Tests the agent and a group's units under systemd. One appliance runs Debian 12 and the other Debian 13. */
 @Tag("I4")
 @Tag("I5")
 @LongTest
@@ -21,8 +21,8 @@ class SystemdIT extends ContainerScenario {
     private static final String REPLACED = "CODE-REPLACED";
 
     /**
-     * The test's units. The ledger service keeps the volume busy, and records where it started and that it stopped in
-     * time.
+     * The test's units. The ledger service keeps the volume busy, and logs each start and stop to a file on the volume.
+     * A logged stop shows that the unit stopped while the volume was still writable.
      */
     private static final String UNITS = """
             cd /etc/systemd/system
@@ -164,7 +164,8 @@ class SystemdIT extends ContainerScenario {
     }
 
     /**
-     * Simulates a Samba update by emptying a module. The running server could not load another build's module either.
+     * Simulates a Samba update by replacing a module with an empty file. Like a module from another Samba build, the
+     * empty file cannot be loaded by the running server.
      */
     private void replaceSambaModule() {
         a.sh("cd /usr/lib/*/samba/vfs; mv catia.so /root; touch catia.so added.so");

@@ -16,7 +16,9 @@ import sfo.it.cluster.machine.FenceDevices;
 import sfo.protocol.model.Engine;
 import sfo.testing.LongTest;
 
-/** The faults that a group with a witness and fence devices survives by itself, under a kernel client that writes. */
+/**
+ * Tests that a group with a witness and fence devices recovers from faults automatically while a kernel client writes.
+ */
 @LongTest
 class AutoFailoverOnMachinesIT extends Scenario {
     @Test
@@ -76,7 +78,7 @@ class AutoFailoverOnMachinesIT extends Scenario {
         b.sfo.whenReady("undo demo -y");
         writer.awaitWrite();
 
-        // Automatic failover has suspended itself after its second use.
+        // Enable automatic failover again, because it suspended itself after the second failover.
         a.sfo.must("group set demo --auto-failover on");
         awaitProtected(a);
         spare.hang();

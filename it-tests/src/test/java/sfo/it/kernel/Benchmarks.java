@@ -14,7 +14,10 @@ import sfo.protocol.json.Json;
 final class Benchmarks {
     private Benchmarks() {}
 
-    /** Gives every member the device {@code /dev/ubdLETTER}. It is a plain file, so no simulated disk is measured. */
+    /**
+     * Gives every member the device {@code /dev/ubdLETTER}. A plain file backs the device, so that the overhead of a
+     * simulated disk does not affect the results.
+     */
     static String addDisk(Cluster cluster, char letter, int mebibytes) {
         for (Node member : cluster.members()) {
             String file = member.home().resolve(letter + ".img").toString();

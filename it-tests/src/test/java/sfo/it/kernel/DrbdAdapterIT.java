@@ -94,7 +94,10 @@ class DrbdAdapterIT extends Scenario {
         assertThat(Machines.checksum(b, UNUSED)).isEqualTo(Machines.checksum(a, UNUSED));
     }
 
-    /** The settings are changed in the kernel only, and must still be reported when the primary is dead. */
+    /**
+     * Sets unsafe DRBD options in the kernel without changing the configuration file. The adapter must report them even
+     * after the primary has lost power.
+     */
     private void reportsUnsafeSettings() {
         assertThat(drbd.must(b, 3, "destroy", "create", "findings")).contains("found []");
         b.sh("drbdadm net-options --protocol=A --ko-count=0 r0");

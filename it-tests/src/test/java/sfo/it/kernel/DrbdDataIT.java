@@ -144,7 +144,10 @@ class DrbdDataIT extends Scenario {
         cluster.awaitReady(a);
     }
 
-    /** The standby returns to its state before the resync, which lacks only the filler. */
+    /**
+     * After an interrupted resync, the standby must return to its data from before the resync. Only the file named
+     * filler is missing from that data.
+     */
     private void interruptResync() {
         records.writeAndVerify(a);
         a.sfo.must("cdp disable tank -y");

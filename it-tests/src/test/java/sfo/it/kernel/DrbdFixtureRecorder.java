@@ -13,7 +13,10 @@ import sfo.ops.api.HostException;
  * {@code it-tests/bin/pin-release}.
  */
 public final class DrbdFixtureRecorder {
-    /** The machines have no systemd. Only the agent's own records of the unit are archived. */
+    /**
+     * A fake systemctl, because the machines have no systemd. The archive contains only the agent's own records of the
+     * unit.
+     */
     private static final String SYSTEMCTL = """
             cat >/usr/sbin/systemctl <<'SCRIPT'
             #!/bin/sh
@@ -54,8 +57,8 @@ public final class DrbdFixtureRecorder {
                     b.sfo.must("backup list").json());
             for (Node member : cluster.members()) {
                 member.killAgent();
-                // Copy the data to this host's directory. The data disk is mounted over it, so reach it through a bind
-                // mount.
+                // Copy the agent's data to the member's data directory on this host. In the machine, the data disk is
+                // mounted over that directory, so use a bind mount to reach the directory underneath.
                 member.sh("mount --bind " + member.home() + " /mnt; cp -r " + member.data() + " /mnt");
             }
             Fixtures.pack(cluster.folder(), Path.of(arguments[1], "drbd.tar.gz"), List.of("a/data", "b/data"));

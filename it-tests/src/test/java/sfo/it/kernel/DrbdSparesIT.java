@@ -34,7 +34,7 @@ class DrbdSparesIT extends Scenario {
                 + Machines.backings(cluster, a.disk().device()));
         records.writeAndVerify(a);
         cluster.awaitReady(a, b);
-        // The last change returns to c, whose old replica the primary no longer tracks.
+        // The last iteration moves the replica back to c. By then, the primary no longer tracks c's old replica.
         for (Node standby : List.of(c, b, c)) {
             a.sfo.must("group set demo -y --replica " + standby);
             records.writeAndVerify(a);

@@ -51,7 +51,7 @@ class DrbdTunnelIT extends Scenario {
         cluster.members().forEach(Node::killAgent);
         writePattern();
         assertThat(a.sh("drbdadm dstate all")).isEqualTo("UpToDate/UpToDate\n");
-        // No clear text may be sent even without the agents, their packet filter and the tunnel.
+        // DRBD must not send clear text even when the agents, their packet filter and the tunnel are all gone.
         cluster.members().forEach(member -> member.sh("nft flush ruleset; ip link delete sfo-wg10809"));
         writePattern();
         until("DRBD listens again", () -> b.succeeds("ss -Hltn sport = 10809 | grep 127.84.42.57"));
@@ -131,7 +131,7 @@ class DrbdTunnelIT extends Scenario {
 
         b.cutPower();
         b.boot();
-        // Set the clock to a time before b's last handshake, at which the certificates are already valid.
+        // Set b's clock back to before its last handshake, but not so far that the certificates are not yet valid.
         b.setClock(Duration.ofMinutes(-10));
         b.spawn("echo $$ >/run/occupant; exec socat -u UDP4-RECV:10809 /dev/null");
         cluster.start();

@@ -11,7 +11,7 @@ import sfo.it.cluster.Shell;
 import sfo.it.cluster.client.KernelClient;
 import sfo.testing.LongTest;
 
-/** Locks of kernel clients through takeovers of NFS-Ganesha. */
+/** Tests that kernel clients keep their locks when NFS-Ganesha moves to another appliance. */
 @LongTest
 @Execution(ExecutionMode.CONCURRENT)
 class GaneshaLocksIT extends Scenario {
@@ -73,7 +73,10 @@ class GaneshaLocksIT extends Scenario {
         b.sh("flock -w 60 /run/v3/of-" + client + " true");
     }
 
-    /** An NFSv3 client is not told when it loses a lock, so only a rival can find out. */
+    /**
+     * Checks the lock by trying to take it from a second client, because an NFSv3 client is not told when it loses a
+     * lock.
+     */
     private static void assertLocked(Shell holder, Shell rival) {
         assertThat(rival.exec("flock", "-n", "-E", "77", "/run/v3/of-" + holder, "true")
                         .exit())

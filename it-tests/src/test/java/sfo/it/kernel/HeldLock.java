@@ -27,7 +27,10 @@ final class HeldLock {
                 """);
     }
 
-    /** The write makes the client notice a takeover at once. It fails if the client has lost the lock. */
+    /**
+     * Writes to the locked file, and checks that a competing client cannot lock it. The write makes the client notice a
+     * takeover at once, and fails if the lock was lost.
+     */
     void assertHeld() {
         String record = "record" + records.size();
         assertThat(sh("echo " + record + " >request; cat reply")).isEqualTo("written\n");
@@ -35,7 +38,10 @@ final class HeldLock {
         assertRivalRefused();
     }
 
-    /** After a takeover, the rival waits until the holder's client renews its lease and reclaims the lock. */
+    /**
+     * Lets a competing client try the lock before the holder writes. After a takeover, that attempt blocks until the
+     * holder's client renews its lease and reclaims the lock.
+     */
     void assertHeldWhileIdle() {
         assertRivalRefused();
         assertHeld();
@@ -47,7 +53,7 @@ final class HeldLock {
                 .isEqualTo("77\n");
     }
 
-    /** The rival must then get the lock, and find everything that the holder wrote. */
+    /** Releases the lock, and checks that a competing client can take it and read everything that the holder wrote. */
     void release() {
         sh("echo end >request");
         assertThat(asRival("flock 9; cat rival/locked").lines()).isEqualTo(records);

@@ -12,7 +12,7 @@ import sfo.it.cluster.Scenario;
 import sfo.it.cluster.machine.LeaseModules;
 import sfo.testing.LongTest;
 
-/** Failover interfaces on the kinds of device that the build machine's kernel may lack. */
+/** Failover interfaces on the kinds of device that the build machine's kernel might not support. */
 @LongTest
 @Execution(CONCURRENT)
 class IpvlanIT extends Scenario {

@@ -11,7 +11,10 @@ import sfo.it.cluster.machine.UserModeLinux;
 import sfo.ops.exec.Exec;
 import sfo.testing.LongTest;
 
-/** Runs the adapters' tests that need a kernel of their own, on a machine whose DRBD peer has lost its power. */
+/**
+ * Runs the adapter tests that cannot share the host's kernel. Sets up a DRBD pair, powers off a and runs the tests on
+ * b.
+ */
 @LongTest
 class KernelContractsIT extends Scenario {
     private static final List<String> TESTS = Machines.ZFS.isPresent()

@@ -6,7 +6,10 @@ import sfo.it.cluster.Scenario;
 import sfo.it.cluster.machine.LeaseModules;
 import sfo.testing.LongTest;
 
-/** Runs the tests of the kernel server's grace period, which need more modules than those of {@link KernelContractsIT}. */
+/**
+ * Runs the tests of the kernel NFS server's grace period. They need more kernel modules than the tests that
+ * {@link KernelContractsIT} runs.
+ */
 @LongTest
 class KernelNfsGraceIT extends Scenario {
     @Test

@@ -123,7 +123,10 @@ class KernelServersIT extends Scenario {
         b.output("rmdir", target + "/tpgt_2", target);
     }
 
-    /** Each protocol writes a file, and reads the one that the other wrote before the last takeover. */
+    /**
+     * On every share, writes a file over NFS and another over SMB. Each protocol also reads the file that the other
+     * protocol wrote before the last takeover.
+     */
     private void useEveryShare() {
         String variables = "cd %s; at=%s next=%d last=%d%n"
                 .formatted(cluster.folder(), ADDRESS, servers.size(), Math.max(1, servers.size() - 1));

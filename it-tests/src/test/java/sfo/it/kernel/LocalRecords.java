@@ -11,7 +11,7 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.Unchecked;
 import sfo.it.cluster.Wait;
 
-/** Flushed records that programs on the appliances append to a file of a volume. */
+/** Appends records to a file on a volume, directly on an appliance, and checks that no flushed record is lost. */
 final class LocalRecords {
     private static final Duration STALL = Duration.ofMinutes(1);
 
@@ -64,7 +64,10 @@ final class LocalRecords {
         acknowledged.addAll(logged(node));
     }
 
-    /** Returns the writer's number of records. A stall is a failure, not a timeout that CI would repeat. */
+    /**
+     * Waits until the writer ends, and returns how many records it wrote. Reports a stalled writer as a failure,
+     * because CI would retry the test after a timeout.
+     */
     int awaitWriter(Node node) {
         List<String> lines = logged(node);
         while (!lines.contains("end")) {

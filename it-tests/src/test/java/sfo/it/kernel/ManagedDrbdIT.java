@@ -13,7 +13,10 @@ import sfo.testing.LongTest;
 /** The life of a volume created with {@code --engine drbd}, under a writing client. */
 @LongTest
 class ManagedDrbdIT extends Scenario {
-    /** The host name differs from the appliance name, and another resource has the first minor and port. */
+    /**
+     * A script that gives the host a name other than its appliance name, and lets an unrelated DRBD resource occupy the
+     * first minor number and port.
+     */
     private static final String HOST = """
             hostname node-$(hostname)
             cat >>/etc/drbd.conf <<EOF

@@ -93,7 +93,10 @@ class NfsGraceIT extends Scenario {
         assertThat(observe(event, action)).as(event).isEmpty();
     }
 
-    /** Returns the programs' errors. A removal can fail if its reply is lost with the server. */
+    /**
+     * Runs an action, and returns the errors that the programs saw since it began. For example, removing a file can
+     * fail if the server dies before its reply is sent.
+     */
     private List<String> observe(String event, Runnable action) {
         long since = System.nanoTime();
         action.run();

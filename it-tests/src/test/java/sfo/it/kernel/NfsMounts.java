@@ -28,7 +28,9 @@ final class NfsMounts {
         host.output("stat", "-f", "/run/v4");
     }
 
-    /** Appends through each version, and reads all writes so far through the other. */
+    /**
+     * Appends to one file over NFSv3 and to another over NFSv4, then reads each file back over the other NFS version.
+     */
     void writeAndVerify() {
         writes++;
         assertThat(host.sh("""

@@ -20,7 +20,7 @@ class RecoveryBenchmark extends Scenario {
     /** @param millis from the start of the returning agent until its replica is up to date */
     record Result(int mebibytes, List<Long> millis) {}
 
-    /** Both volumes get the same writes, and return from the same crash. */
+    /** Both volumes get the same writes, and recover from the same crash. */
     @Test
     void measure() {
         List<Result> results = List.of(new Result(128, new ArrayList<>()), new Result(1280, new ArrayList<>()));

@@ -92,7 +92,10 @@ class SharedLunIT extends Scenario {
         assertThat(node.output("dmesg")).contains("reservation conflict");
     }
 
-    /** The power is cut, because ZFS would wait forever for a disk that was taken from it. */
+    /**
+     * Cuts the old primary's power before the takeover, because its ZFS would wait forever after losing access to the
+     * disk.
+     */
     private void takeOverAPool() {
         assertThat(lun.must(a, 1, "create", "promote", "format", "import")).contains("import: PRIMARY");
         records.cutPowerWhileWriting(a);

@@ -18,8 +18,9 @@ import sfo.it.cluster.Status;
 import sfo.it.cluster.machine.FenceDevices;
 
 /**
- * Compares the write speed of three mirrors in the same guests, each below ext4 on a disk of its own. The managed volumes
- * are in a group with automatic failover, so they hold writes for the vote.
+ * Compares the write speed of three kinds of mirror on the same machines. Each mirror has its own disk and an ext4 file
+ * system. The managed volumes are in a group with automatic failover, so they are set to hold writes for the replica
+ * vote.
  */
 class SpeedBenchmark extends Scenario {
     /** The guests' speed drifts from second to second, so many short rounds tell more than a few long ones. */
@@ -39,8 +40,8 @@ class SpeedBenchmark extends Scenario {
             "4k-flushed", "--rw=randwrite --bs=4k --fsync=1 --ioengine=psync"));
 
     /**
-     * @param ratio the geometric mean of each round's ratio to DRBD configured by hand
-     * @param low two standard errors below it
+     * @param ratio the speed relative to manually configured DRBD, as the geometric mean over all rounds
+     * @param low the ratio's lower bound, at two standard errors
      */
     record Result(
             String job, String volume, List<Long> kibPerSecond, long median, double ratio, double low, double high) {}

@@ -19,7 +19,7 @@ record VolumeAdapters(String backing) {
         return run(0, node, generation, actions);
     }
 
-    /** Runs actions of which one must be refused. */
+    /** Runs the actions, and asserts that the adapter refuses one of them. */
     String refused(Node node, int generation, String... actions) {
         return run(VolumeDriver.REFUSED, node, generation, actions);
     }

@@ -1,4 +1,7 @@
-/** Scenarios that need kernels of their own: DRBD, LIO, the NBD client, and the kernel's NFS server and clients. */
+/**
+ * Scenarios that cannot share the host's kernel, because they use DRBD, LIO, the NBD client, or the kernel's NFS server
+ * and clients.
+ */
 @NullMarked
 package sfo.it.kernel;
 

@@ -39,7 +39,9 @@ public final class FixtureRecorder {
         }
     }
 
-    /** Archives an embedded pair after a power cut of both appliances, with what the active one reported last. */
+    /**
+     * Archives an embedded pair after a power cut of both appliances, together with the active appliance's last report.
+     */
     private void recordPair(String state) throws Exception {
         try (EmbeddedCluster cluster = embeddedSpec().serve().embedded()) {
             Node a = cluster.node("a");

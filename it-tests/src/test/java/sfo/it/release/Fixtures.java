@@ -11,7 +11,10 @@ import sfo.it.cluster.Node;
 import sfo.ops.api.HostException;
 import sfo.protocol.json.Json;
 
-/** Archives of what the appliances of a release stored, with what the active appliance reported last. */
+/**
+ * Archives of the files that a released version stored on its appliances. Each archive also contains the group status,
+ * history and backup list that the active appliance last reported.
+ */
 public final class Fixtures {
     /** The group in the archives of embedded appliances. */
     static final String GROUP = "web";
@@ -25,7 +28,7 @@ public final class Fixtures {
                 folder.resolve(REPORTED), Json.text(Map.of("group", group, "history", history, "backups", backups)));
     }
 
-    /** An agent tracks alerts only if it has a channel. */
+    /** Configures a dummy alert channel, because an agent without a channel does not track alerts. */
     static void enableAlerts(Node node) {
         node.addSettings("sfo.alerts.command = [ /bin/true ]");
     }

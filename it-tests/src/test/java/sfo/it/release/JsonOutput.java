@@ -24,7 +24,10 @@ final class JsonOutput {
 
     private JsonOutput() {}
 
-    /** One line for each field of a pair in the normal state: appliance, command, path and type. */
+    /**
+     * Lists the JSON fields that the commands print on a healthy pair. Each line has the appliance, the command, and
+     * the field's path and type.
+     */
     static Set<String> fields(Node active, Node standby) {
         Set<String> lines = new TreeSet<>();
         COMMANDS.forEach(command -> add(active, command, lines));

@@ -73,7 +73,9 @@ class StoredByReleaseIT extends Scenario {
         embedded().assertServes(c, "automatic");
     }
 
-    /** An embedded appliance reads these records, but cannot serve them. */
+    /**
+     * Checks only that the stored group is read correctly, because an embedded appliance cannot serve its resources.
+     */
     @ParameterizedTest
     @EnumSource(from = "V0_1_0")
     @LongTest
@@ -102,7 +104,7 @@ class StoredByReleaseIT extends Scenario {
         assertThat(reported.path("history").findValuesAsText("started"))
                 .isNotEmpty()
                 .isSubsetOf(active.sfo.history().findValuesAsText("started"));
-        // Version 0.1.0 can list an expired backup as damaged, without a checksum.
+        // Skip empty checksums, because version 0.1.0 can list an expired backup as damaged and without a checksum.
         List<String> checksums = reported.path("backups").findValuesAsText("sha256").stream()
                 .filter(sum -> !sum.isEmpty())
                 .toList();

@@ -145,7 +145,7 @@ class AutoIT extends Scenario {
         assertThat(a.sfo.text("status")).contains("auto-service sync failed");
         a.sh("mkdir " + vault);
 
-        // A run neither delays an undo nor makes it fail.
+        // A running auto-service must not delay an undo or make it fail.
         cluster.failOverTo(b);
         a.start();
         cluster.awaitMirrors(b, a);

@@ -24,7 +24,9 @@ import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Scenario;
 import sfo.testing.LongTest;
 
-/** Certificates that really expire are renewed under a writing client. Every link then reconnects. */
+/**
+ * Renews short-lived certificates while a client writes. After the old certificates expire, every link must reconnect.
+ */
 @Tag("I4")
 @LongTest
 class CertificateRenewalIT extends Scenario {
@@ -32,7 +34,8 @@ class CertificateRenewalIT extends Scenario {
 
     @Test
     void everyLinkReconnectsAfterThePreviousCertificatesHaveExpired() throws Exception {
-        // Use a blocking volume, because its daemons reconnect by themselves with the certificates they have loaded.
+        // Use --on-link-loss block, because the daemons of such a volume reconnect by themselves with the certificates
+        // that they have already loaded.
         create(localServers().volume("--size 96M --on-link-loss block"));
         Path peers = Files.createFile(a.home().resolve("peers.conf"));
         a.addSettings("sfo.join { peers-file = \"%s\", authority-key = \"%s\" }".formatted(peers, key("ca.key")));
@@ -45,7 +48,7 @@ class CertificateRenewalIT extends Scenario {
         for (Node node : cluster.nodes()) {
             node.sfo.must("cert renew --from", shortLived(node.name(), expiry), "--authority", authority);
         }
-        // The daemons of both volumes read the short-lived certificates.
+        // Resync one volume and create another, so that the daemons of both load the short-lived certificates.
         a.sfo.must("cdp resync demo/tank -y");
         a.sfo.must("cdp create demo/solo --size 32M");
         cluster.awaitMirrors(a, b);
@@ -62,7 +65,7 @@ class CertificateRenewalIT extends Scenario {
         assertThat(b.sfo.check().out()).doesNotContain("CERTIFICATE-EXPIRING");
         until("the previous certificates have expired", () -> Instant.now().isAfter(expiry.plusSeconds(1)));
 
-        // The restart makes new hello and cluster connections to a, whose agent has run all along.
+        // Restart b's agent to force new hello and cluster connections to a, whose agent has not been restarted.
         b.killAgent();
         lan().unplug(b);
         a.sfo.await("writes wait", s -> s.json().findValuesAsText("sync").containsAll(List.of("BLOCKED", "SOLO")));

@@ -12,7 +12,10 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.testing.LongTest;
 
-/** An administrator mounts or overwrites a backing file, which the kernel cannot refuse. */
+/**
+ * An administrator mounts or overwrites a volume's backing file. The kernel cannot prevent this, so the agent must
+ * detect it.
+ */
 @LongTest
 class ChangedBackingIT extends Scenario {
     private static final String CHANGED = "BACKING-CHANGED";

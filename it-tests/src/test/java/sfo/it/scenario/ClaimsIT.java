@@ -12,7 +12,7 @@ import sfo.it.cluster.Wait;
 import sfo.it.harness.WireWatch;
 import sfo.testing.LongTest;
 
-/** Members have missed a claim, or two operators have each made one. */
+/** Tests members that have missed a claim, and conflicting claims made by two operators. */
 @Tag("I1")
 @Tag("I7")
 @LongTest
@@ -74,7 +74,8 @@ class ClaimsIT extends Scenario {
         e.sfo.awaitClaim(latest);
         watch.assertSilent();
 
-        // a and e can vote, but have no backup of what b served.
+        // Appliances a and e can vote but cannot take over, because they have no config backup of the group as b served
+        // it.
         e.sfo.refused("NO-BACKUP", "failover demo");
         d.sfo.whenReady("failover demo");
         assertThat(embedded().answering()).containsExactly(d);

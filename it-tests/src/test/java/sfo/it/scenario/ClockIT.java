@@ -23,7 +23,7 @@ import sfo.testing.HostTest;
 import sfo.testing.Invariants;
 import sfo.testing.LongTest;
 
-/** Wall clocks are an hour off, or jump. Leases and permits do not depend on them. */
+/** Tests that leases and permits still work when wall clocks are an hour off or jump. */
 @Tag("I1")
 @Tag("I4")
 @Tag("I7")

@@ -151,7 +151,10 @@ class CrashIT {
             crashDuringRecovery(a, round.receiverAgain(), this::oneServes);
         }
 
-        /** Kills the agent if it recovers without reaching the point. Then starts it normally. */
+        /**
+         * Starts the agent with a crash point, and waits for the crash. If the agent recovers without reaching that
+         * point, kills it instead. Then starts the agent normally.
+         */
         private void crashDuringRecovery(Node node, String point, Callable<Boolean> recovered) {
             node.start("sfo.crash=" + point);
             Wait.until(node + " has crashed again or recovered", () -> !node.agentRuns() || recovered.call());

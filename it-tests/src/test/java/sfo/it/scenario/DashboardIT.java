@@ -60,7 +60,9 @@ class DashboardIT extends Scenario {
         browser.screenshot("standby");
     }
 
-    /** The drill is real. The spares and units, which this pair cannot have, are added to the agent's answers. */
+    /**
+     * Runs a real drill. This pair cannot have spares or units, so the test injects them into the agent's responses.
+     */
     private void showsDrillsSparesAndUnits() throws IOException {
         browser.awaitText(PROTECTION, "Off", "Not scheduled");
         cluster.awaitReady(a);
@@ -86,7 +88,7 @@ class DashboardIT extends Scenario {
         browser.awaitText(PROTECTION, "Off");
     }
 
-    /** States that this pair does not reach are made by changing what its agent reported. */
+    /** Edits the agent's responses to simulate states that this pair never reaches. */
     private void neverSuggestsAnUnsafeFailover() throws IOException {
         assertThat(nextCommandAfter("")).isEqualTo("sfo failover demo");
         assertThat(nextCommandAfter("check.reasons.push({ code: 'MIRROR-BEHIND', weight: 'LOSSY' })"))
@@ -192,7 +194,7 @@ class DashboardIT extends Scenario {
         assertFitsAPhone("backups-phone");
     }
 
-    /** By keyboard only, and while the list changes. */
+    /** Uses only the keyboard, while the list of shares changes. */
     private void listsAThousandShares() throws IOException {
         visit("shares", "1–2 of 2");
         browser.press("/proj");
@@ -240,7 +242,10 @@ class DashboardIT extends Scenario {
         assertThat(copyAndPaste()).isEqualTo("systemctl status sfo-agent");
     }
 
-    /** Copies the next command, and returns what a paste into the filter of the volumes yields. */
+    /**
+     * Copies the suggested command with its button, pastes it into the Volumes page's filter, and returns the pasted
+     * text.
+     */
     private String copyAndPaste() throws IOException {
         browser.click(".verdict .next button");
         browser.awaitText(".verdict .next button", "Copied");

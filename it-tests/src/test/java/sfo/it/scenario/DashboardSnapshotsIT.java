@@ -77,7 +77,10 @@ class DashboardSnapshotsIT extends Scenario {
                 .doesNotContain("On time");
     }
 
-    /** Writes the server's report of awaited clients, because a real lock holder needs a kernel client. */
+    /**
+     * Fakes the file in which the NFS server lists the clients that it waits for, because a real lock holder would need
+     * a kernel client.
+     */
     private void showsTheGracePeriod() throws IOException {
         String waits = "$(echo /run/sfo*/servers/demo/nfs)/waits";
         browser.click("nav a[href='#overview']");

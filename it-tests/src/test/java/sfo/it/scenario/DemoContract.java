@@ -14,7 +14,7 @@ import sfo.testing.LongTest;
 @ResourceLock(DemoContract.PROCESSORS)
 abstract class DemoContract {
     /**
-     * Held by tests that keep two processors busy by themselves. Run together, they slow each other down until the
+     * A resource lock for tests that each keep two processors busy. Run together, they slow each other down until the
      * product's own timeouts expire.
      */
     static final String PROCESSORS = "processors";

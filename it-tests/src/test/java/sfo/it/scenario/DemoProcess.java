@@ -32,7 +32,7 @@ final class DemoProcess implements AutoCloseable {
 
     /** @param temporary a directory that several demos may share */
     static DemoProcess start(Path temporary, String name, String... arguments) throws IOException {
-        // The demo would otherwise inherit a background job's ignored SIGINT.
+        // Reset SIGINT to its default action. A background job ignores SIGINT, and the demo would inherit that.
         List<String> argv = new ArrayList<>(List.of(
                 "env",
                 "--default-signal=INT",
@@ -67,7 +67,7 @@ final class DemoProcess implements AutoCloseable {
         assertThat(output()).contains(text);
     }
 
-    /** Sends lines to its standard input. */
+    /** Sends lines to the demo's standard input. */
     void type(String... lines) throws IOException {
         process.getOutputStream().write((String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8));
         process.getOutputStream().flush();
@@ -84,7 +84,7 @@ final class DemoProcess implements AutoCloseable {
         return process.exitValue();
     }
 
-    /** The figures on its last line. */
+    /** The measurements that the demo prints as JSON on its last line. */
     JsonNode figures() throws IOException {
         List<String> lines = output().lines().toList();
         return Json.MAPPER.readTree(lines.get(lines.size() - 1));
@@ -123,7 +123,7 @@ final class DemoProcess implements AutoCloseable {
         }
     }
 
-    /** Loop devices and mounts of this machine on files of labs. */
+    /** This host's loop devices and mounts that still refer to files in a demo's lab directory. */
     private List<String> devicesLeft() throws IOException {
         List<String> left = new ArrayList<>();
         try (Stream<Path> blocks = Files.list(Path.of("/sys/block"))) {

@@ -12,7 +12,9 @@ import sfo.it.cluster.Scenario;
 import sfo.it.cluster.client.StockClients;
 import sfo.testing.LongTest;
 
-/** What discards and zeros do on the built-in mirror and on LUNs, and the identifiers of LUNs. */
+/**
+ * Tests discards and zeroing on the built-in mirror and on LUNs. Also checks that LUN identifiers survive a failover.
+ */
 @LongTest
 class DiscardsIT extends Scenario {
     @Test

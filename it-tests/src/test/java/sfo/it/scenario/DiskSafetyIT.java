@@ -30,7 +30,8 @@ class DiskSafetyIT extends Scenario {
         a.sfo.expect(3, create + " --wipe --backing a=/dev/sfo-test-typo");
         assertThat(Path.of("/dev/sfo-test-typo")).doesNotExist();
         assertThat(b.output("cksum", second, foreign)).isEqualTo(untouched);
-        a.sfo.expect(4, "cdp create demo/v --size 16M --fs xfs"); // too small for mkfs.xfs
+        // The creation fails, because 16 MiB is too small for mkfs.xfs.
+        a.sfo.expect(4, "cdp create demo/v --size 16M --fs xfs");
         assertThat(backingFile(a).resolveSibling("v.img")).doesNotExist();
         assertThat(backingFile(b).resolveSibling("v.img")).doesNotExist();
 

@@ -100,7 +100,10 @@ class DomainIT extends Scenario {
         return reply.out() + reply.err();
     }
 
-    /** Kerberos needs the machine account's key, and NTLM needs the server's connection to the controller. */
+    /**
+     * Writes once with Kerberos, which tests the machine account's key, and once with NTLM, which tests the server's
+     * connection to the domain controller.
+     */
     private void aliceWrites(String file) {
         for (String kerberos : List.of("required", "off")) {
             Wait.until(

@@ -48,8 +48,8 @@ class DoneOrUndoneIT extends Scenario {
     /** The failure of this step is reported, and causes no rollback. */
     private static final String OPTIONAL = "auto-services";
     /**
-     * The steps whose failure is tolerated. Except for the optional step, they only verify a state, which may hold
-     * despite the error.
+     * The steps whose failure is tolerated. Apart from the optional step, these steps only verify the host's state, and
+     * succeed despite an error if that state is as expected.
      */
     private static final Set<String> TOLERATED =
             Set.of("free-address", "answering-shares", "answering-targets", OPTIONAL);
@@ -114,7 +114,8 @@ class DoneOrUndoneIT extends Scenario {
             before = SurvivorState.afterPowerCut(cluster);
         }
 
-        // A step that fails after its action counts as done, and is reverted when a later step fails.
+        // If a step reports an error after it has made its change, the step still counts as done. It must be reverted
+        // when a later step fails.
         List.of("mounted-volume", "closed-interface", "smb-server")
                 .forEach(kind -> b.failStep(kind, "apply after fail"));
         b.failStep("nfs-server", "revert before fail");
@@ -128,7 +129,10 @@ class DoneOrUndoneIT extends Scenario {
         writer.assertNothingLost();
     }
 
-    /** Runs a command on b that must reach the fault, and must be rolled back unless the failure is tolerated. */
+    /**
+     * Injects a fault into a step, and runs a command on b. Asserts that the command reached the fault, and that it was
+     * rolled back unless that step's failure is tolerated.
+     */
     private Reply runWithFault(String command, Node faulty, String kind) {
         faulty.failStep(kind, "apply before fail");
         Reply reply = b.sfo.client(command);
@@ -235,7 +239,8 @@ class DoneOrUndoneIT extends Scenario {
             writer.awaitWrites(20);
             crashDuringUndo(round);
             writer.awaitWrites(20);
-            // Appliance a may have probed its gateway, and crashed before it served.
+            // The order a, b, a, b is valid too: a may have probed its gateway from the failover address, and then
+            // crashed before it served.
             assertThat(address.turns()).isIn(List.of(a, b), List.of(a, b, a), List.of(a, b, a, b));
             assertThat(address.turns()).endsWith(cluster.active().orElseThrow());
         }
@@ -286,7 +291,8 @@ class DoneOrUndoneIT extends Scenario {
         until("an agent crashes, or the undo never began", () -> !b.agentRuns() || !a.agentRuns() || isFailedOver());
         restart(round, b, "");
 
-        // Appliance b continues and permits a to serve. Then a crashes, and b learns whether it had opened.
+        // Appliance b continues the undo and permits a to serve. Then a crashes, and b must find out whether a had
+        // brought its interface up.
         until("a crashes, or the undo never began", () -> !a.agentRuns() || isFailedOver());
         if (a.agentRuns()) {
             b.sfo.awaitDryRun("undo demo");
@@ -299,7 +305,10 @@ class DoneOrUndoneIT extends Scenario {
         until("one appliance serves", () -> serving().size() == 1);
     }
 
-    /** If the agent has crashed and the round says so, its appliance also loses power. */
+    /**
+     * Restarts the agent. If the agent has crashed and this round simulates power cuts, first cuts the appliance's
+     * power.
+     */
     private static void restart(CrashRound round, Node node, String crashPoint) {
         if (node.agentRuns()) {
             node.killAgent();

@@ -67,7 +67,7 @@ class DrillIT extends Scenario {
                 .as("the mirrors never broke")
                 .isEqualTo(links);
 
-        // The directory's only block is destroyed on the replica alone.
+        // Overwrite the directory's only block on the replica, and leave the primary intact.
         b.sh(BitRot.of("""
                 replica=%s/mirror/volumes/demo/tank.img
                 block=$(debugfs -c -R 'bmap /victim 0' $replica); test $block -gt 0
@@ -99,7 +99,7 @@ class DrillIT extends Scenario {
                 """.formatted(b.data()));
     }
 
-    /** Starts a drill that stops while its servers run. */
+    /** Starts a drill, and makes it hang after it has started its servers. */
     private CompletableFuture<Reply> stalledDrill() {
         b.sh("""
                 printf '#!/bin/sh\\ntouch /run/stalled; exec sleep 600\\n' >/run/slow; chmod +x /run/slow

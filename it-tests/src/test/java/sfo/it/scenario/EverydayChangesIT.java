@@ -23,7 +23,10 @@ class EverydayChangesIT extends Scenario {
     private static final long SEED = Long.getLong("sfo.everyday.seed", 1);
     private static final int ROUNDS = Integer.getInteger("sfo.everyday.rounds", 3);
 
-    /** Each may be applied in any order and any number of times. {@code $d} is a shared directory and {@code $l} a LUN's file. */
+    /**
+     * Shell commands that change the volume's content. They can be applied in any order and any number of times.
+     * {@code $d} is a shared directory and {@code $l} a LUN's file.
+     */
     private static final List<String> CONTENT_CHANGES = List.of(
             "rm -rf $d.old; mv $d $d.old",
             "rm -rf $d",
@@ -90,7 +93,7 @@ class EverydayChangesIT extends Scenario {
             String script = "d=shared/d%d l=luns/vm-%1$d; %s"
                     .formatted(1 + random.nextInt(2), CONTENT_CHANGES.get(random.nextInt(CONTENT_CHANGES.size())));
             System.out.println("on " + active + ": " + script);
-            // A change can fail, for example on a full volume.
+            // Ignore the exit code, because a change can fail, for example on a full volume.
             active.sh("cd " + TANK + "; (" + script + ") || true; sync -f .");
         }
         int extra = random.nextInt(3);

@@ -27,7 +27,7 @@ class EverythingIT extends Scenario {
     private static final String SERVED = "/srv/sfo/demo/";
     private static final List<String> SERVICES = List.of("nightly", "images", "weekly", "offsite", "cold");
     private static final String CHANGED_MAC = "02:77:00:00:01:00";
-    /** Per protocol, including {@code n} and {@code s}. */
+    /** The number of shares per protocol, including the default shares {@code n} and {@code s}. */
     private static final int SHARES = 20;
 
     @Test
@@ -68,7 +68,8 @@ class EverythingIT extends Scenario {
         HostStorage.startZfs(a);
         cluster.start();
         cluster.awaitMirrors(b, a);
-        runServices(b); // Run them only now, because a scrub needs both replicas.
+        // Run the auto-services only now, because a scrub needs both replicas.
+        runServices(b);
 
         cluster.failBack(b);
         writers.forEach(writer -> writer.awaitWrites(3));
@@ -122,7 +123,9 @@ class EverythingIT extends Scenario {
         SERVICES.forEach(service -> active.sfo.must("auto run demo", service));
     }
 
-    /** Each file is flushed through the handle that wrote it, because zfs-fuse ignores a flush through another. */
+    /**
+     * Each file is flushed through the handle that wrote it, because zfs-fuse ignores a flush through any other handle.
+     */
     private static void writeLetters(Node active) {
         active.sh("""
                 cd %s

@@ -76,7 +76,8 @@ class FailingStorageIT extends Scenario {
             assertThat(program.errors(since)).isEmpty();
             program.assertNothingLost();
         }
-        // The handover resets the connection, which can fail a request in flight, but not with the disk's error.
+        // The handover resets the connection, so a request in flight can fail. The client must never see the disk's own
+        // error, though.
         smb.awaitWrite();
         System.out.println(smb.report(since));
         assertThat(smb.errors(since)).noneMatch(error -> error.contains("Input/output") || error.contains("Read-only"));
@@ -91,7 +92,7 @@ class FailingStorageIT extends Scenario {
         Fault.STORAGE_DAEMON_HUNG.inject(cluster, a);
         Fault.DISK_HUNG.inject(cluster, a);
         Health.awaitFault(a, "disk:tank");
-        // The move shows that the daemon was not restarted: that would have dropped the replica.
+        // A successful move proves that the daemon was not restarted, because a restart would have dropped the replica.
         a.sfo.must("move demo --to b -y");
         assertThat(b.sh("cat " + TANK + "/kept")).isEqualTo("kept\n");
     }

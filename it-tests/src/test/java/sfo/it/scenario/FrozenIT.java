@@ -46,7 +46,7 @@ class FrozenIT extends Scenario {
         cluster.awaitAllUp();
         assertThat(a.sfo.status().serves()).isFalse();
 
-        // Appliance a may have served without a mirror, and the operator gives up those writes.
+        // Use --accept-loss, because a may have accepted unmirrored writes after the thaw.
         cluster.failBack(b, "--accept-loss");
         after.awaitWrites(20);
         after.assertNothingLost();

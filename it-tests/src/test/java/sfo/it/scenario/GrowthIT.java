@@ -76,7 +76,8 @@ class GrowthIT extends Scenario {
     @Test
     void growthResumesAfterAnAgentCrashAndAfterAFailover() throws Exception {
         RunningClient writer = cluster.startWriter("records");
-        // The primary's core daemon has been stopped, and writes are waiting for its successor.
+        // Interrupt the growth after the primary's storage daemon has stopped, while writes wait for the new daemon to
+        // start.
         growUntil("qemu-storage-daemon", "400M");
         a.killAgent();
         a.start();
@@ -87,7 +88,7 @@ class GrowthIT extends Scenario {
         writer.awaitWrites(20);
         cluster.awaitMirrors(a, b);
 
-        // Both copies have the new size, and the file system does not.
+        // Interrupt the growth after both copies of the volume have grown, but before the file system has.
         growUntil("xfs_growfs", "600M");
         b.sfo.awaitCheck();
         cluster.failOverTo(b);
@@ -101,7 +102,7 @@ class GrowthIT extends Scenario {
         writer.assertNothingLost();
     }
 
-    /** Starts a growth on a, and returns when it hangs in its first call of {@code tool}. */
+    /** Starts growing the volume on a, makes the first call of {@code tool} hang, and returns once it hangs. */
     private void growUntil(String tool, String size) throws IOException {
         Path tools = Files.createDirectory(cluster.folder().resolve(tool));
         Path reached = tools.resolve("reached");

@@ -65,7 +65,7 @@ class HandOverIT extends Scenario {
         embedded().assertServes(a, expectedRecord);
     }
 
-    /** {@code -Dsfo.seeds=N} runs more. */
+    /** Two random seeds by default, or N with {@code -Dsfo.seeds=N}. */
     static LongStream seeds() {
         return new Random().longs(Integer.getInteger("sfo.seeds", 2), 0, 100_000);
     }
@@ -142,7 +142,7 @@ class HandOverIT extends Scenario {
         assertUndoSucceeds(kinds.get(kinds.size() - 1));
     }
 
-    /** The mirror is synchronous before a opens its interface. */
+    /** The mirror must already be synchronous when appliance a brings its interface up. */
     @Test
     void powerCutRightAfterTheUndoLosesNothing() throws IOException {
         b.sfo.must("undo demo");
@@ -157,8 +157,8 @@ class HandOverIT extends Scenario {
     }
 
     /**
-     * The operator must confirm, because a dead receiver looks the same as a partitioned one that has acknowledged
-     * writes.
+     * The operator must confirm that the receiver is dead. To b, it looks the same as a receiver that is cut off and
+     * has acknowledged writes.
      */
     @Test
     void giverServesAgainWhenTheOperatorConfirmsADeadReceiver() {
@@ -183,7 +183,7 @@ class HandOverIT extends Scenario {
         assertUndoSucceeds(record);
     }
 
-    /** Each delay is below its step's limit. Together they are longer than a permit is valid. */
+    /** Delays two steps. Each delay is within its step's time limit, but together they exceed a permit's validity. */
     private void slowDownTheReceiver() {
         a.failStep("mounted-volume", "apply after hang-ms 9000");
         a.failStep("nfs-server", "apply after hang-ms 9000");
@@ -197,7 +197,8 @@ class HandOverIT extends Scenario {
         until("a has its permit", () -> !a.hasStepFault("mounted-volume"));
         cluster.nodes().forEach(node -> embedded().host(node).unplug());
 
-        // With exit code 5, b waits until a reports that it did not open.
+        // Exit code 5 means that b does not know the outcome, and waits until a reports that it never brought its
+        // interface up.
         assertThat(undo.join().exit()).as("%s", undo.join()).isIn(4, 5);
         a.sfo.await(
                 "the rollback has ended",

@@ -62,7 +62,9 @@ final class HostFiles {
         return device;
     }
 
-    /** Gives each appliance a copy of /etc from its next boot on, so that the accounts that it creates are its own. */
+    /**
+     * Gives each appliance a private copy of /etc from its next boot on, so that appliances do not share user accounts.
+     */
     static void separateEtc(Cluster cluster) {
         for (Node node : cluster.nodes()) {
             Shell.LOCAL.output("cp", "-a", "--one-file-system", "/etc", node.home() + "/own-etc");

@@ -12,7 +12,10 @@ import sfo.it.cluster.client.StockClients;
 import sfo.it.harness.Reply;
 import sfo.testing.LongTest;
 
-/** A served group changes its address, gateway and NIC, as real clients and the members' gates see it. */
+/**
+ * Changes the address, gateway and NIC of a served group, and checks the effect on real clients and on the members'
+ * packet filters.
+ */
 @LongTest
 class InterfaceChangeOnHostsIT extends Scenario {
     private static final String NEW = "10.77.0.101";
@@ -55,8 +58,8 @@ class InterfaceChangeOnHostsIT extends Scenario {
     }
 
     /**
-     * Moves the interface to the storage NIC, after connecting that NIC to the clients' network. The old interface is
-     * on the same network, and would answer a probe of the address.
+     * Moves the interface to the storage NIC, after connecting that NIC to the clients' network. The change must
+     * succeed although the old interface is on the same network and would answer a probe of the address.
      */
     private void changeNicUnderALease() {
         a.sfo.must("group set demo -y --lease 5");

@@ -25,7 +25,10 @@ class IsolationLeaseIT extends Scenario {
         return localServers().tools("nft", "tcpdump", "ping").withoutVolume().group("--lease 5");
     }
 
-    /** Isolates a, whose group keeps trying to send, and checks that no such frame leaves it once b serves. */
+    /**
+     * Isolates a while its group keeps sending pings, and fails over to b. Checks that a sends no frame from the
+     * failover address once b serves.
+     */
     static void failOverFromIsolated(Cluster cluster, Runnable afterIsolation) {
         Node a = cluster.node("a");
         Node b = cluster.node("b");
@@ -48,8 +51,8 @@ class IsolationLeaseIT extends Scenario {
     }
 
     /**
-     * Heals the network once b has noticed that a is unreachable. If a returned sooner, the cluster would remove it a
-     * moment later.
+     * Heals the network once b has noticed that a is unreachable. If appliance a returned sooner, the cluster would
+     * remove it a moment later.
      */
     static void reconnect(Cluster cluster) {
         int all = cluster.nodes().size();
@@ -87,7 +90,10 @@ class IsolationLeaseIT extends Scenario {
         cluster.failBack(b);
     }
 
-    /** The giver cannot know whether the receiver serves, and waits until the permit and the lease have expired. */
+    /**
+     * The appliance that releases the group cannot know whether the receiver serves, so it waits until the receiver's
+     * permit and lease have expired.
+     */
     @Test
     @LongTest
     void aReceiverThatIsIsolatedAsItAnnouncesTheAddress() {

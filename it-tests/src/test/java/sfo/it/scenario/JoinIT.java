@@ -54,7 +54,7 @@ class JoinIT extends Scenario {
         embedded().write("acknowledged");
         assertThat(b.sfo.run("token create").text()).contains("does not issue join tokens");
 
-        // b misses the join, and learns of w afterwards.
+        // Stop b's agent, so that it misses the witness's join and must learn of it afterwards.
         b.stopAgent();
         setUp(w, 0, "join", second, "--witness");
         cluster.start();

@@ -35,7 +35,7 @@ class KernelClientsIT extends Scenario {
         List<RunningClient> errorFree = new ArrayList<>(start(nfs3, Program.CREATE, Program.APPEND));
         errorFree.addAll(start(busy.mount(Protocol.ISCSI, "vm"), Program.SQLITE, Program.COPY));
         errorFree.addAll(start(busy.mount(Protocol.NFS4, "n"), Program.values()));
-        // These may report an error, but must resume and lose nothing.
+        // The following programs are allowed to report errors, but must resume and lose no data.
         List<RunningClient> all = new ArrayList<>(start(smb, Program.CREATE, Program.APPEND, Program.COPY));
         all.add(nfs3.start(Program.SQLITE));
         all.addAll(errorFree);
@@ -54,7 +54,10 @@ class KernelClientsIT extends Scenario {
         interrupted.assertNothingLost();
     }
 
-    /** The negative control. The damage keeps each file's size and time, so a client's cache would hide it. */
+    /**
+     * The negative control: damages data on the server, and expects the checks to detect it. The damage keeps each
+     * file's size and time, so a check that read from a client's cache would miss it.
+     */
     @Test
     void damageOnTheServerIsFoundForEveryProgramAndProtocol() {
         serve(realServers());

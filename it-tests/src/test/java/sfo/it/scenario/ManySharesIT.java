@@ -29,7 +29,7 @@ class ManySharesIT extends Scenario {
     private static final int MORE = 10;
     /**
      * The tolerated number of extra {@code ip} calls, about half of the number of additional LUNs. A slow failover
-     * makes more, because it polls longer for the carrier and inspects the network again.
+     * calls it more often, because it polls longer for the carrier and inspects the network again.
      */
     private static final int MORE_IP = 49;
 
@@ -81,7 +81,8 @@ class ManySharesIT extends Scenario {
 
         Matcher each = STARTED.matcher(Files.readString(log));
         while (each.find()) {
-            // A search along PATH also calls execve for each directory that lacks the program.
+            // Count only paths that exist, because a PATH search also calls execve for each directory that lacks the
+            // program.
             if (Files.exists(Path.of(each.group(1)))) {
                 started.merge(each.group(1), 1, Integer::sum);
             }

@@ -8,7 +8,7 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.testing.LongTest;
 
-/** Moves in a larger group, where neither side need be the home. */
+/** Moves in a group of three, including a move in which neither the source nor the destination is the home. */
 @Tag("I1")
 @LongTest
 class MoveAmongThreeIT extends Scenario {

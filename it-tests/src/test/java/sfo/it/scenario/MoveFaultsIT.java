@@ -15,7 +15,10 @@ import sfo.it.harness.Reply;
 import sfo.it.harness.WireWatch;
 import sfo.testing.LongTest;
 
-/** A move completes or rolls back, whichever side fails, and an appliance in maintenance still takes a failover. */
+/**
+ * A move completes or rolls back, whichever appliance fails. An appliance in maintenance can still take over in a
+ * failover.
+ */
 @Tag("I1")
 @Tag("I2")
 @Tag("I4")

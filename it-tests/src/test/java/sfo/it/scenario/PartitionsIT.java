@@ -130,7 +130,7 @@ class PartitionsIT extends Scenario {
                 "one appliance serves; " + outcome,
                 () -> a.sfo.status().serves() != b.sfo.status().serves());
         writer.awaitWrites(10);
-        // At most three owners in turn: b, then a, and b again if a could not reach the gateway.
+        // The address is used by b, then possibly by a, and then by b again if a could not reach the gateway.
         assertThat(watch.turns()).as(outcome).hasSizeLessThanOrEqualTo(3);
         if (b.sfo.status().serves()) {
             cluster.failBack(b);
@@ -151,7 +151,10 @@ class PartitionsIT extends Scenario {
         healAndVerify();
     }
 
-    /** Before its agent starts, a loads the gate as sfo-gate.service does, takes the address, and shares the backing. */
+    /**
+     * Before its agent starts, appliance a loads the packet filter as sfo-gate.service does. It then configures the
+     * failover address and shares the volume's backing, as its own boot configuration might.
+     */
     @Test
     void theHomeBootsWithTheAddressAndTheVolumeInItsOwnConfiguration() {
         // Hand the group to a first, so that a has a promotion to revert while its backing is mounted.

@@ -140,7 +140,10 @@ class PowerCutIT extends Scenario {
         assertWritersContinueWithoutLoss();
     }
 
-    /** The asynchronous mirror is the negative control. This runs last, because with it every failover needs --accept-loss. */
+    /**
+     * Adds an asynchronous mirror as the negative control. This runs last, because every failover needs --accept-loss
+     * once the group has such a mirror.
+     */
     @Test
     @LongTest
     @Order(Integer.MAX_VALUE)

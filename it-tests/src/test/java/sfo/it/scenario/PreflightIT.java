@@ -12,7 +12,7 @@ import sfo.it.cluster.Scenario;
 import sfo.it.cluster.client.StockClients;
 import sfo.testing.LongTest;
 
-/** A planned operation that could not end with the same service is refused before it stops anything. */
+/** A planned operation is refused before it stops anything if a resource that is served now would not start again. */
 @LongTest
 class PreflightIT extends Scenario {
     @Test

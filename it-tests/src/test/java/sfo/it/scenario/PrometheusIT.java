@@ -91,7 +91,7 @@ class PrometheusIT extends Scenario {
     private void resyncSlowly() {
         a.sfo.must("cdp disable tank -y");
         a.sh("dd if=/dev/urandom of=" + TANK + "/changes bs=1M count=45 conv=fsync");
-        // Set only now, because the limit would also have slowed down the initial copy.
+        // Set the rate limit only now, because it would also have slowed down the initial copy.
         a.addSettings("sfo.resync-limit = 1M");
         a.killAgent();
         cluster.start();

@@ -27,7 +27,7 @@ import sfo.testing.LongTest;
 @LongTest
 @Execution(CONCURRENT)
 class ReplicaVoteIT extends Scenario {
-    /** Longer than any timeout after which a primary without the vote continues alone. */
+    /** Longer than any timeout after which a primary would continue standalone if the replica vote were off. */
     private static final Duration WATCHED = Duration.ofSeconds(16);
 
     private void serveWithVote(ClusterSpec spec) {
@@ -35,7 +35,7 @@ class ReplicaVoteIT extends Scenario {
         Health.awaitReplicaVote(cluster, a);
     }
 
-    /** Fence devices that only record their state take the place of the lease. */
+    /** A group that uses fence devices instead of a lease. The devices only record their state, and cut no power. */
     private static ClusterSpec fenced(int delaySeconds) {
         return localServers().tools("fence_dummy").group("--auto-failover on").beforeStart(site -> {
             for (Node member : site.members()) {

@@ -20,7 +20,7 @@ import sfo.it.harness.WallClock;
 import sfo.testing.LongTest;
 
 /**
- * However a failed appliance returns, it does not use the failover address before the undo, and no write is lost.
+ * No matter how a failed appliance returns, it does not use the failover address before the undo, and no write is lost.
  * {@link RebootsIT} has more cases, on simulated hosts.
  */
 @Tag("I1")
@@ -95,7 +95,9 @@ class ReturnsOnHostsIT extends Scenario {
         Shell.LOCAL.sh("cd " + a.data() + "; " + script);
     }
 
-    /** Cuts the power of a under a client, runs the given steps, heals the network, and undoes the failover. */
+    /**
+     * Powers off appliance a while a client writes, runs the given steps, heals the network, and undoes the failover.
+     */
     private void assertSafeReturn(Runnable failOverAndStartHome) {
         RunningClient writer = cluster.startWriter("records-" + System.nanoTime());
         writer.awaitWrites(50);

@@ -23,7 +23,8 @@ class SlowDisksIT extends Scenario {
         create(localServers().disks(160));
         cluster.real().lab.enableHttp();
         cluster.serve();
-        // Restart the agent instead of waiting ten minutes for the write probe to pause.
+        // The write probe assumes that a disk may have spun down after ten idle minutes, and also when the agent
+        // starts. Restart the agent to avoid the wait.
         a.stopAgent();
         a.disk().hang();
 

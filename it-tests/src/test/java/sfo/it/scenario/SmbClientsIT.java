@@ -15,7 +15,7 @@ import sfo.it.cluster.client.Program;
 import sfo.it.cluster.client.Protocol;
 import sfo.testing.LongTest;
 
-/** Programs that never pause get no error on default cifs mounts of ordinary shares. */
+/** Programs that do continuous I/O must see no errors, with default cifs mount options and ordinary shares. */
 @LongTest
 class SmbClientsIT extends Scenario {
     /** Prints a line for each round, until the file stop exists. Some of its phases write no data. */

@@ -138,9 +138,7 @@ class SnapshotRestoreIT extends Scenario {
         moveRestoreAndUndo();
     }
 
-    /**
-     * An ext4 snapshot is exempt: depending on this machine's file system, it is either a clone or waits for the sync.
-     */
+    /** Does not cover ext4, where a snapshot must wait for the sync unless this host's file system can clone files. */
     @ParameterizedTest
     @ValueSource(strings = {"btrfs", "zfs", "ext4"})
     void snapshotsAndRestoresDoNotWaitForASync(String fileSystem) {
@@ -167,7 +165,7 @@ class SnapshotRestoreIT extends Scenario {
             until("the snapshot is taken", scheduled::isDone);
             a.sfo.refused("SNAPSHOT-IN-USE", "snapshot destroy tank .sync-offsite -y");
         }
-        // The health probes run several times while every share and LUN is offline.
+        // Delay the restore, so that the health probes run several times while every share and LUN is offline.
         a.failStep("restore-copy", "after hang-ms 7000");
         a.sfo.must(RESTORE);
         assertThat(a.sfo.attempt("check demo").codes()).doesNotContain("NOT-SERVED");

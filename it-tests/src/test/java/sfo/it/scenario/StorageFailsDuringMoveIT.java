@@ -69,7 +69,10 @@ class StorageFailsDuringMoveIT extends Scenario {
         assertServedBy(b);
     }
 
-    /** Injects the fault after the interface has closed. Until then, a stopped smbd delays the unmount. */
+    /**
+     * Starts a move, and injects the fault after the interface has gone down but before the unmount. To delay the
+     * unmount, smbd is kept stopped until the fault is in place.
+     */
     private Reply moveWith(Fault fault) {
         a.sh("pkill -STOP -ox smbd");
         CompletableFuture<Reply> move = a.sfo.begin(MOVE);

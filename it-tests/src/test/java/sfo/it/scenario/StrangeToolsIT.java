@@ -51,7 +51,8 @@ class StrangeToolsIT extends Scenario {
         System.out.println("seed " + seed);
         List<Round> all = new ArrayList<>();
         for (Tool tool : TOOLS) {
-            // The agent finds a running daemon by its name, so a daemon's stand-in must exit at once.
+            // For a daemon, use only the first two faults, which exit at once. The agent finds daemons by name and
+            // would mistake a running fake for the real one.
             for (String fault : tool.daemon() ? FAULTS.subList(0, 2) : FAULTS) {
                 IntStream.range(0, tool.calls()).forEach(call -> all.add(new Round(tool.name(), fault, call)));
             }

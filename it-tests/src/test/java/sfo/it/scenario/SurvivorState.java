@@ -25,7 +25,7 @@ record SurvivorState(Node survivor, NavigableMap<String, NavigableSet<String>> d
         return new SurvivorState(survivor, survivor.dump());
     }
 
-    /** @param ignored lines that either dump may have */
+    /** @param ignored lines of the host dump to leave out of the comparison */
     void assertRestored(String event, String... ignored) {
         List<String> differences = new ArrayList<>(HostDump.differences(dump, survivor.dump()));
         differences.removeIf(difference -> Stream.of(ignored).anyMatch(line -> difference.endsWith(": " + line)));

@@ -34,13 +34,13 @@ class ThreeIT extends Scenario {
 
     @RepeatedTest(3)
     void oneOfTwoConcurrentFailoversWins() {
-        // Every round is checked, but it counts only if the commands overlapped.
+        // Repeat until the two commands overlap. The assertions run in every round.
         while (!raceTwoFailovers()) {
             serveGroup();
         }
     }
 
-    /** Returns whether the loser had begun before the winner served. */
+    /** Starts failovers on b and c at once. Returns whether the losing failover began before the winner served. */
     private boolean raceTwoFailovers() {
         String reason = "race-" + System.nanoTime() + "-on-";
         a.cutPower();

@@ -40,7 +40,7 @@ class WitnessIT extends Scenario {
         a.sfo.awaitReason("MEMBER-SILENT");
         assertServedForLongerThanTheLease();
 
-        // A restarted witness cannot join a cluster with an unreachable member, but it votes.
+        // A restarted witness must still vote, although it cannot join the Akka cluster while a member is unreachable.
         w.killAgent();
         a.sfo.awaitReason("WITNESS-SILENT");
         w.start();

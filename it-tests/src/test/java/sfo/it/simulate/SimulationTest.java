@@ -178,7 +178,10 @@ class SimulationTest {
         assertThat(Simulation.run(new Rules(), seed).violation()).isEmpty();
     }
 
-    /** Moves the group from a to b, with a fault of b at each of 20 moments. Seeds that are 6 apart have the same kind of group. */
+    /**
+     * Simulates a move from a to b 20 times, each with a fault of b at a different moment. Adding 6 to a seed selects
+     * the same kind of group.
+     */
     private static List<Simulation.Result> interruptedMoves(Rules rules, long seed, LongFunction<List<Action>> faults) {
         return LongStream.range(55, 75)
                 .mapToObj(tenths -> Stream.concat(
@@ -202,8 +205,8 @@ class SimulationTest {
     }
 
     /**
-     * The giver must wait, because the receiver still reaches its clients and its permit lasts longer than its write
-     * hold.
+     * The appliance that releases the group must wait. The receiver still reaches its clients, and stops holding writes
+     * before its permit expires, so it may have acknowledged unmirrored writes.
      */
     @ParameterizedTest
     @ValueSource(longs = {3_000_000_402L, 3_000_000_404L, 3_000_000_412L})
@@ -223,7 +226,7 @@ class SimulationTest {
                 .anyMatch(result -> logContains(result, "the handover permit expired, and b is confirmed down"));
     }
 
-    /** The receiver had served, and its report to the giver was lost. */
+    /** With this seed, the receiver starts serving, but its report to the previous active appliance is lost. */
     @Test
     void aMoveEndsWithoutAnOperatorAfterBothAppliancesHaveRebooted() {
         Simulation.Result result = Simulation.run(new Rules(), 4_080_000_252L);
@@ -296,7 +299,10 @@ class SimulationTest {
                 .isEmpty();
     }
 
-    /** The receiver of a move serves without its mirror and dies, while the giver's agent restarts. */
+    /**
+     * The receiver of a move serves without its mirror and dies, while the agent of the previous active appliance
+     * restarts.
+     */
     @Test
     void aGiverDoesNotTakeAGroupBackWithoutTheReceiversWrites() {
         assertThat(Simulation.run(new Rules(), 1_000_002_371L).violation()).isEmpty();
@@ -321,7 +327,7 @@ class SimulationTest {
                     .allMatch(log::contains);
             completed += all ? 1 : 0;
         }
-        // The simulated network loses messages, so some handovers roll back.
+        // Do not require every run to complete: the simulated network loses messages, so some handovers roll back.
         assertThat(completed).isGreaterThanOrEqualTo(10);
     }
 
@@ -350,7 +356,8 @@ class SimulationTest {
         assertThat(failed.map(SimulationTest::describeFailure))
                 .as("%d schedules from seed %d", schedules, FIRST)
                 .isEmpty();
-        // An excused schedule proves little, so there must be few of them.
+        // Few schedules may contain an operator override, because an override suspends the checks for split brain and
+        // lost writes.
         assertThat(tally.excused()).as("%s", tally).isLessThan(0.2);
         assertThat(tally.unsettled()).as("%s", tally).isLessThan(0.05);
     }
@@ -380,7 +387,8 @@ class SimulationTest {
             assertThat(result.violation()).as("seed %d", seed).isEmpty();
             taken += result.log().stream().anyMatch(line -> line.contains("b answers failover: DONE")) ? 1 : 0;
         }
-        // A heartbeat delayed by seconds makes the primary appear to outlive its link, so a few failovers are refused.
+        // Allow a few refused failovers. If a heartbeat is delayed by seconds, the primary appears to have kept running
+        // after the mirror link broke.
         assertThat(taken).isGreaterThanOrEqualTo(45);
     }
 
@@ -402,11 +410,11 @@ class SimulationTest {
                     ? 1
                     : 0;
         }
-        // If the claim were given back, the writes would be lost or left in a split brain.
+        // The mutation gives up the claim, which must cause lost writes or a split brain for at least one seed.
         assertThat(lost).isPositive();
     }
 
-    /** A pool may take longer to import than a permit lasts. */
+    /** Importing a pool can take longer than a permit is valid. */
     @Test
     void undoRenewsThePermitOfASlowHome() {
         List<Action> actions = List.of(
@@ -460,7 +468,7 @@ class SimulationTest {
                     .filter(line -> line.contains("b answers failover") && line.contains("DONE"))
                     .count();
         }
-        // The first group's home is always a. The others have a or b.
+        // The first group's home is always appliance a. The home of each other group is a or b.
         assertThat(taken).isGreaterThan(seeds.size());
     }
 
@@ -523,8 +531,8 @@ class SimulationTest {
     }
 
     /**
-     * Four members: the candidate and the witness lose the active appliance early, and the other two just before the
-     * failover.
+     * The group has four members. The candidate and the witness lose contact with the active appliance early. The other
+     * two members lose contact with it just before the failover.
      */
     @Test
     void countingTheWitnessOncePreventsSplitBrain() {
@@ -555,8 +563,8 @@ class SimulationTest {
     }
 
     /**
-     * The active appliance loses the standby, and seconds later the witness. The failover starts once the witness has
-     * stopped relaying its heartbeats.
+     * The active appliance loses contact with the standby, and seconds later with the witness. The failover starts once
+     * the witness has stopped relaying the active appliance's heartbeats.
      */
     @Test
     void witnessWaitingForTheLeasePreventsSplitBrain() {
@@ -592,7 +600,10 @@ class SimulationTest {
         assertSplitBrainOnlyWith(Mutation.FORGET_THE_FORMER_TERMS.rules, seedsEndingIn(8), 2, actions);
     }
 
-    /** Seeds with this last digit: 4 has a lease and a witness, 6 a lease, and 8 a witness that is added later. */
+    /**
+     * The seeds below 200 that end in the given digit. The digit selects the group's setup: 4 gives a lease and a
+     * witness, 6 only a lease, and 8 a witness that is added later.
+     */
     private static LongStream seedsEndingIn(long kind) {
         return LongStream.iterate(kind, seed -> seed < 200, seed -> seed + 10);
     }

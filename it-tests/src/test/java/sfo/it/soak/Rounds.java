@@ -27,7 +27,10 @@ import sfo.it.cluster.NamespaceCluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.RunningClient;
 
-/** In each round, a loses power, b takes over, a returns and the failover is undone. The agent of b runs throughout. */
+/**
+ * In each round, appliance a loses power, b takes over, a returns and the failover is undone. The agent of b runs
+ * throughout.
+ */
 final class Rounds {
     /** After this round everything has been loaded and cached, so later growth is a leak. */
     static final int SETTLED = 3;
@@ -104,8 +107,9 @@ final class Rounds {
     }
 
     /**
-     * The host state of b, and the file names of all appliances; only files survive a's power cuts. Excludes the
-     * journal and backups, which have their own size limits.
+     * The state to compare for leaks: b's host dump, and the file names on all appliances. For appliance a, only files
+     * matter, because nothing else survives its power cuts. Excludes the journal and backups, which have their own size
+     * limits.
      */
     private NavigableMap<String, NavigableSet<String>> hostState() throws IOException {
         NavigableMap<String, NavigableSet<String>> state = b.dump();

@@ -142,7 +142,7 @@ public final class Soak implements Callable<Integer> {
                 ratio);
     }
 
-    /** The number of rounds at each end that are compared. */
+    /** How many of the first rounds are compared with the same number of last rounds. */
     private static int window(int rounds) {
         return Math.min(10, rounds / 2);
     }

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
-/** Lets the fuzzer reach the readers of what an rsync destination holds. */
+/** Lets the fuzzer reach the parsers of an rsync destination's listings and metadata files. */
 public final class CopyFuzzing {
     private CopyFuzzing() {}
 
