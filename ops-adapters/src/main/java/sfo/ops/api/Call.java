@@ -49,11 +49,11 @@ public record Call(String tag, long deadlineNanos, Consumer<String> progress, Ex
     }
 
     /**
-     * A copy of this call whose deadline is extended by progress, for work that takes longer on a larger volume. A
-     * command, a request to a storage daemon or a {@link #watch} gets its remaining time back whenever the counter
-     * advances. A command's own disk I/O also counts as progress. The added time also applies to the original call.
+     * A copy of this call whose deadline is extended by progress, for work that takes longer on a larger volume.
+     * Whenever the counter advances, the timeout of the current command, storage daemon request or {@link #watch}
+     * starts again. A command's own disk I/O also counts as progress. The added time also applies to the original call.
      *
-     * @param bytes changes by the amount of work done; must not block
+     * @param bytes a running count of the bytes processed; must not block
      */
     public Call whileProgressing(LongSupplier bytes) {
         List<LongSupplier> counters =
@@ -94,8 +94,8 @@ public record Call(String tag, long deadlineNanos, Consumer<String> progress, Ex
     }
 
     /**
-     * Extends the deadline by one second per request, so that a slow server has time as long as it answers. The caller
-     * must stop at the first request that times out.
+     * Extends the deadline by one second per request, so that a long series of requests to a slow server does not time
+     * out. The caller must stop at the first request that times out.
      */
     public Call forSeriesOf(int requests) {
         return new Call(tag, deadlineNanos + Duration.ofSeconds(requests).toNanos(), progress, extension);

@@ -14,10 +14,10 @@ public interface Drills {
     String nameFor(String group);
 
     /**
-     * Runs the plan on copies of the replicas and removes everything again. Blocks.
+     * Runs the plan on copies of the replicas, then removes everything that the drill created. Blocks.
      *
-     * @param plan for the group {@link #nameFor}
-     * @return empty if a drill or a failover of the group is running here
+     * @param plan a plan that uses the temporary group name from {@link #nameFor}
+     * @return empty if a drill or a failover of the group is already running here
      */
     Optional<Drill> run(GroupDefinition group, Plan plan, List<String> untested, Consumer<Progress> progress);
 

@@ -14,7 +14,8 @@ public interface HealthProbes {
      * Starts the probes that are due, and returns the faults that are known. A probe that hangs goes on in the
      * background.
      *
-     * @param term the saga that serves the group; empty on a standby, where only links and disks are inspected
+     * @param term the ID of the saga that brought the group up here; empty on a standby, where only links and disks are
+     *     inspected
      * @param now whether to probe every volume at once and wait for the result
      */
     List<Fault> check(GroupDefinition group, Optional<String> term, boolean now, Call call) throws HostException;
@@ -22,7 +23,7 @@ public interface HealthProbes {
     /** Kills a hung daemon of the volume. Throws if the daemon must not be restarted, because its disk has failed. */
     default void killHung(String group, String volume, Call call) throws HostException {}
 
-    /** Kills the processes that keep a volume whose file system has stopped from being unmounted. */
+    /** Kills the processes that use a volume whose file system has failed, so that the volume can be unmounted. */
     default void evictUsers(String group, String volume) throws HostException {}
 
     /** Checks an unmounted volume and makes the repairs that are safe. Throws if it must not be mounted. */
@@ -38,8 +39,8 @@ public interface HealthProbes {
     default void cutOffFailed(String group, String term, Call call) throws HostException {}
 
     /**
-     * Waits for the group's storage daemons and disks that hang, and then kills or disconnects them. Call only after the
-     * failover addresses are down.
+     * Gives the group's hung storage daemons and disks a limited time to recover, and then kills or disconnects them.
+     * Call only after the failover addresses are down.
      */
     default void freeHungVolumes(String group, Call call) throws HostException {}
 }

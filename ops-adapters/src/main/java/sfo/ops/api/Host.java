@@ -28,7 +28,9 @@ public interface Host {
         return Optional.empty();
     }
 
-    /** Called last at a system shutdown, on a standby too. Failures are only logged. */
+    /**
+     * Called as the last step of a system shutdown, on active and standby appliances alike. Failures are only logged.
+     */
     default void finishShutdown() {}
 
     /** Whether the operating system is shutting down or rebooting. */
@@ -88,8 +90,8 @@ public interface Host {
     }
 
     /**
-     * Finds conflicts over host-wide kernel resources, such as iSCSI target names: the group needs them, but they are
-     * already in use.
+     * Finds the host-wide kernel resources, such as iSCSI target names, that the group needs but that are already in
+     * use.
      */
     default List<Lack> taken(GroupDefinition group, Call call) throws HostException {
         return List.of();
@@ -116,12 +118,12 @@ public interface Host {
         return List.of();
     }
 
-    /** Warns of this appliance's disks that make the group's shares slow. It does not wait for a hung disk. */
+    /** Returns a warning for each local disk that slows down the group's shares. Does not wait for a hung disk. */
     default List<Reason> probeDisks(GroupDefinition group, boolean served) throws HostException {
         return List.of();
     }
 
-    /** The space for the snapshots of those volumes whose snapshots are image files. */
+    /** Reports the snapshot space of each volume that stores its snapshots as image files. */
     default List<ImageSpace> imageSpace(GroupDefinition group, Call call) throws HostException {
         return List.of();
     }
@@ -248,10 +250,11 @@ public interface Host {
     int endOrphans(String tag, Call call) throws HostException;
 
     /**
-     * Before a planned handover closes the address, disconnects the clients that would fail their requests in flight.
-     * Takes less than three seconds. If the address stays up, the clients are soon served again without a further call.
+     * Disconnects clients cleanly if a handover would otherwise fail their requests in flight. Called before a planned
+     * handover takes the address down, and takes less than three seconds. If the address stays up after all, the
+     * clients are soon served again without another call.
      *
-     * @param abandoned ends the wait early
+     * @param abandoned returns true to end the wait early
      */
     default void drainClients(String group, BooleanSupplier abandoned, Call call) throws HostException {}
 }

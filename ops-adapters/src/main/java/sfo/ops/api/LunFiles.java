@@ -23,7 +23,7 @@ public interface LunFiles {
     void keepSecret(String group, IscsiTarget target, Optional<Path> secret) throws HostException;
 
     /**
-     * Extends an existing file to the LUN's size. A file that is larger than its LUN is served whole.
+     * Extends an existing file to the LUN's size. If the file is already larger, initiators see its full size.
      *
      * @throws HostException if there is no room; then the file is unchanged
      */

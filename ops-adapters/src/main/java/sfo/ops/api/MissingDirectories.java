@@ -59,8 +59,8 @@ final class MissingDirectories {
     }
 
     /**
-     * Makes the directory writable. If the writers have no local user or group in common, only the share's own rules
-     * restrict writing.
+     * Makes the directory writable for the local user or group that the share names. If the share names no single local
+     * user or group, makes it world-writable, so that only the share's own rules restrict writing.
      */
     private static void makeWritable(Share share, Path directory) throws IOException {
         String admitted = share.options().getOrDefault("valid users", "").strip();

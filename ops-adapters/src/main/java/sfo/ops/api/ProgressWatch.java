@@ -14,7 +14,10 @@ import java.util.function.LongSupplier;
  * at a time.
  */
 public final class ProgressWatch {
-    /** The bytes per second that do not count as progress, because health probes and status files may cause them. */
+    /**
+     * An I/O rate, in bytes per second, that is too low to count as progress. Health probes and status files alone can
+     * cause this much I/O.
+     */
     private static final long NOISE = 16 << 10;
 
     private static final long LEAST_PROGRESS = 1 << 20;
@@ -49,7 +52,10 @@ public final class ProgressWatch {
         call.extendTo(clock.getAsLong() + allowed);
     }
 
-    /** Whether the deadline has passed. Call it at least once a second. A short wait reads no counter. */
+    /**
+     * Whether the deadline has passed. Call it at least once a second. The progress counters are sampled at intervals,
+     * so a short wait never reads them.
+     */
     public boolean hasExpired() {
         long now = clock.getAsLong();
         if (call.watchesProgress() && now - sampledAt >= interval) {

@@ -3,7 +3,10 @@ package sfo.ops.api;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 
-/** An operator's decisions about files that were restored on a served volume. Outcomes are returned as text for people. */
+/**
+ * Carries out an operator's decisions about files that were restored on a served volume. Methods that return text
+ * return a message for the operator.
+ */
 public interface Restores {
     /** The implementation for a host whose servers keep no files open. */
     Restores NONE = new Restores() {};
@@ -29,7 +32,10 @@ public interface Restores {
         throw new HostException("the file of LUN " + lun.number() + " has not been replaced");
     }
 
-    /** Returns when no server has a replaced directory open. */
+    /**
+     * Makes the servers reopen the share directories that were replaced, and waits until no server has an old directory
+     * open.
+     */
     default String reopenShares(String group, Call call) throws HostException {
         return "no share's directory has been replaced";
     }

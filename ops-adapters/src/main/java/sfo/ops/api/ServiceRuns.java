@@ -30,7 +30,10 @@ public interface ServiceRuns {
      */
     record Moved(int moved, long bytes, int changed) {}
 
-    /** A snapshot cannot be taken now, because a sync is using the engine's only point-in-time view. */
+    /**
+     * A snapshot cannot be taken now: the volume's engine supports only one point-in-time view at a time, and a sync is
+     * using it.
+     */
     final class ViewInUse extends HostException {
         private static final long serialVersionUID = 1L;
 
@@ -52,7 +55,7 @@ public interface ServiceRuns {
     default void requireDestination(String group, AutoService service, Call call) throws HostException {}
 
     /**
-     * Lets the service write to a destination that holds another volume's data. Returns the outcome, for people.
+     * Lets the service write to a destination that holds another volume's data. Returns a message for the operator.
      *
      * @param acceptLoss whether to do so even if the next run would delete or overwrite files there
      */
@@ -100,7 +103,10 @@ public interface ServiceRuns {
     /** Updates the destination with rsync, and returns a summary for the operator. */
     String sync(String group, AutoService service, Call call) throws HostException;
 
-    /** Like {@link #sync}, but also stores what a restore needs. The summary names what the copy lacks. */
+    /**
+     * Like {@link #sync}, but also stores the metadata that a restore needs. The summary lists anything that was left
+     * out of the copy.
+     */
     default String syncRestorable(GroupDefinition group, AutoService service, Call call) throws HostException {
         return sync(group.name(), service, call);
     }

@@ -20,7 +20,7 @@ public interface SiteCopies {
      */
     record Check(List<String> defects, List<String> remarks) {}
 
-    /** A mounted volume's relation to the copies from which it is to be restored. */
+    /** The state of a mounted volume that is the destination of a restore. */
     enum Content {
         EMPTY,
         /** The volume has data that did not come from restoring a copy of the same volume. */
@@ -41,7 +41,7 @@ public interface SiteCopies {
 
     Content content(String group, String volume, List<Copy> copies) throws HostException;
 
-    /** Marks the volume, if it is empty, so that any member knows that it belongs to this restore. */
+    /** If the volume is empty, marks it as the destination of this restore, so that every member can recognize it. */
     void reserve(String group, Volume volume, List<Copy> copies, Call call) throws HostException;
 
     /** Fills an empty volume with data and secrets, or resumes an interrupted restore. No server may be running. */
@@ -50,7 +50,10 @@ public interface SiteCopies {
     /** The size of the LUN's restored file; 0 if there is none. */
     long lunBytes(String group, Lun lun) throws HostException;
 
-    /** Gives the target a random CHAP secret if none was restored, so that it stays closed. Returns whether it did. */
+    /**
+     * Gives the target a random CHAP secret if none was restored, so that no initiator can log in. Returns whether it
+     * set a secret.
+     */
     boolean lockIfSecretMissing(String group, IscsiTarget target) throws HostException;
 
     /** @param takenOver the copies that the volume's sync services may update from now on */

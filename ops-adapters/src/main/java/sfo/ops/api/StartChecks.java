@@ -9,7 +9,7 @@ public interface StartChecks {
     /** The implementation for a host that has nothing to check. */
     StartChecks NONE = new StartChecks() {};
 
-    /** The obstacles on this host alone, such as a damaged installation. */
+    /** Finds the problems that are specific to this host, such as a damaged installation. */
     default List<Reason> onHost(List<Resource> resources, Call call) throws HostException {
         return List.of();
     }

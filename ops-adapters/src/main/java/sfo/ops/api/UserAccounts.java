@@ -9,7 +9,7 @@ import sfo.protocol.model.UnixAccounts;
 
 /** The Unix accounts of groups' users on this host, and their SMB passwords on the groups' volumes. */
 public interface UserAccounts {
-    /** All local accounts, and those of a directory service that have one of these names or IDs. */
+    /** Returns all local accounts, plus the directory service's accounts that match one of these names or IDs. */
     UnixAccounts lookUp(Set<String> namesAndIds, Call call) throws HostException;
 
     /** Looks up the accounts that have the name or ID of one of these users or of their Unix groups. */

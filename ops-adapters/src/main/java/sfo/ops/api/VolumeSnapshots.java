@@ -56,7 +56,10 @@ public interface VolumeSnapshots {
     /** Runs the checks of {@link #restore}, and changes no data. */
     SnapshotRestore.Preview preview(SnapshotRestore request) throws HostException;
 
-    /** Runs a restore, or continues the same one. After an interruption, the host that serves the volume finishes it. */
+    /**
+     * Starts a restore, or resumes it if the same restore is unfinished. After an interruption, whichever host serves
+     * the volume finishes the restore.
+     */
     Answer restore(SnapshotRestore request, Consumer<Progress> progress) throws HostException;
 
     /** Ends an unfinished restore, and serves the data as it is. Returns false if there is none. */

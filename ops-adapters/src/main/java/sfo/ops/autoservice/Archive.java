@@ -18,14 +18,14 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.model.Destination;
 
 /**
- * The destination of auto-tier. It may hold the only copy of a file, so nothing in it is replaced or renamed. A file whose
- * path is taken is stored under the same path in a conflict directory.
+ * The destination of auto-tier. It may hold the only copy of a file, so nothing in it is replaced or renamed. If a
+ * different file already exists at a path, the new file is stored under the same relative path in a conflict directory.
  */
 final class Archive {
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
     private static final int MAX_CONFLICTS = 10_000;
-    /** Printed by the remote shell; absent if the key is restricted to rsync. */
+    /** Text that the remote shell prints to show that it ran. It is absent if the SSH key is restricted to rsync. */
     private static final String SHELL_MARKER = "sfo-flush";
 
     private static final int COMMAND_NOT_FOUND = 127;

@@ -55,7 +55,10 @@ final class CopyMetadata {
         return arguments;
     }
 
-    /** Records that a run has begun. An earlier manifest stays, because its copy may survive an interruption. */
+    /**
+     * Records that a run has begun. Keeps any earlier manifest, because the copy that it describes may still be usable
+     * if this run is interrupted.
+     */
     void begin(CopyManifest unfinished, Call call) throws HostException {
         RunFiles.write(
                 directory().resolve(RsyncCopy.BEGUN), unfinished.takenAt().toString());
@@ -78,8 +81,9 @@ final class CopyMetadata {
     }
 
     /**
-     * The options with which the destination keeps owners; empty if it cannot. An SSH user other than root stores them in
-     * extended attributes. An existing copy is not converted, because its symbolic links would become files.
+     * The rsync options that preserve file owners at the destination; empty if owners cannot be preserved. For an SSH
+     * user other than root, the owners are stored in extended attributes. An existing copy is not converted to that
+     * format, because its symbolic links would become regular files.
      */
     Optional<List<String>> ownerOptions(Call call) throws HostException {
         List<String> chosen = new RsyncCopy(exec, to).ownerOptions(call);
@@ -95,7 +99,10 @@ final class CopyMetadata {
         return Optional.of(List.of(RsyncCopy.FAKE_SUPER_OPTION));
     }
 
-    /** Compares nanoseconds if the destination stores them. Otherwise a second write within a second would be missed. */
+    /**
+     * Returns the rsync option that compares modification times to the nanosecond, if the destination stores
+     * nanoseconds. Without it, rsync would miss a file that was written again within the same second.
+     */
     List<String> timeOptions(Call call) throws HostException {
         if (!probe(call, "--ignore-times").ok()) {
             return List.of();

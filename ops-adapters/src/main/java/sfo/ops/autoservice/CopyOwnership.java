@@ -15,7 +15,7 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Destination;
 
-/** Keeps one service from writing to an rsync destination that holds the copy of another volume. */
+/** Prevents a service from writing to an rsync destination that holds the copy of another volume. */
 final class CopyOwnership {
     private static final String TIER = ".tier";
     /**
@@ -47,7 +47,10 @@ final class CopyOwnership {
                         + (service.kind() == AutoService.Kind.TIER ? TIER : ".sync");
     }
 
-    /** Throws unless the service may write. Returns whether the destination has its mark. */
+    /**
+     * Throws unless the service may write to the destination. Returns whether the destination is already marked as
+     * belonging to this service.
+     */
     boolean check(Call call) throws HostException {
         copying.check(group, service);
         List<String> found = marks.read(call);
@@ -93,8 +96,9 @@ final class CopyOwnership {
     }
 
     /**
-     * Throws if a sync would destroy files that are still being restored. A restore from the destination copies its
-     * mark to the volume, possibly before the other files.
+     * Throws if a sync would destroy files at the destination that have not been restored yet. Restoring from the
+     * destination also copies the destination's mark to the volume, possibly before the other files, so a matching mark
+     * does not prove that the restore is complete.
      */
     private void requireRestoreFinished(Call call) throws HostException {
         if (!restoredMarks().isEmpty()) {

@@ -32,13 +32,15 @@ import sfo.protocol.model.Destination;
 final class Copying {
     /** Directories that are never copied: the agent's state, which includes users and secrets, and the snapshots. */
     static final List<String> OWN = List.of(".sfo", SnapshotVolume.FOLDER);
-    /** The directory of LUN files, whose copy is useless if it is taken while initiators write. */
+    /** The directory of LUN files. A copy of a LUN is useless if it is taken while initiators write. */
     private static final String LUNS = "luns";
 
     private static final List<String> OWN_AND_LUNS =
             Stream.concat(OWN.stream(), Stream.of(LUNS)).toList();
 
-    /** The agent's hard links to LUN files. A nested subvolume or dataset has its own. */
+    /**
+     * The directory of the agent's hard links to LUN files. Each nested subvolume or dataset has a separate directory.
+     */
     static final String LUN_LINKS = ".sfo/luns";
 
     /** An itemized change that deletes or overwrites something. */
@@ -145,7 +147,10 @@ final class Copying {
         }
     }
 
-    /** The service's directory in a snapshot. Links are resolved on the volume, so that none leads back to the live files. */
+    /**
+     * The service's directory in a snapshot. Symbolic links are first resolved on the live volume, because a link in
+     * the snapshot could lead back to the live files.
+     */
     Path sourceIn(Path snapshot, String group, AutoService service, Call call) throws HostException {
         return snapshot.resolve(tree(group, service, call).directory());
     }
@@ -232,7 +237,8 @@ final class Copying {
         List<String> argv = new ArrayList<>(List.of("find", source));
         for (String child : tree.below(List.of())) {
             String path = tree.directory().isEmpty() ? child : tree.directory() + "/" + child;
-            // Files cannot be moved out of a read-only child, such as a snapshot.
+            // Skip read-only child subvolumes and datasets, such as snapshots, because files cannot be moved out of
+            // them.
             if (OWN_AND_LUNS.stream().noneMatch(own -> SourceTree.contains(own, path))
                     && exec.run(call, "test", "-w", source + "/" + child).ok()) {
                 argv.add(source + "/" + child);
@@ -324,7 +330,9 @@ final class Copying {
         return new Moved(same.size(), bytes, files.size() - same.size());
     }
 
-    /** Skips a directory that a client has removed since it became empty. */
+    /**
+     * Flushes the directories. Ignores a missing directory, because a client may have removed it once it became empty.
+     */
     private void flush(String directories, Call call) throws HostException {
         Exec.Output output = exec.run(call, List.of("xargs", "--null", "sync", "--"), directories);
         boolean onlyRemoved = !output.err().isBlank()

@@ -15,8 +15,9 @@ import sfo.ops.server.RunFiles;
 import sfo.protocol.model.Destination;
 
 /**
- * Reads and writes the marks that name the sources of an rsync destination. A mark is an empty directory below
- * {@code .sfo}, which no release's sync deletes. Only rsync is used, because the destination may offer no shell.
+ * Reads and writes the marks that record which volumes write to an rsync destination. A mark is an empty directory
+ * below {@code .sfo}, where no released version's sync deletes it. Only rsync is used, because the destination might
+ * not offer a shell.
  */
 final class DestinationMarks {
     static final String DIRECTORY = ".sfo/copy-of/";

@@ -37,8 +37,8 @@ final class Destinations {
         try {
             store(group, service.volume(), identity);
         } catch (HostException e) {
-            // The volume may be too full to store its identity. Still allow inherited destinations, and tiering, which
-            // frees space.
+            // The volume may be too full to store its identity. Continue anyway if an earlier release already used this
+            // destination, or if the service is a tier, because tiering frees space.
             stored = false;
             if (!identity.inherited().contains(service.destination()) && service.kind() != AutoService.Kind.TIER) {
                 throw e;
@@ -56,8 +56,8 @@ final class Destinations {
     }
 
     /**
-     * The volume's identity. A volume from an earlier release has none stored, and inherits the destinations that it
-     * has written to.
+     * The volume's identity. A volume created by an earlier release has no stored identity. It gets a new identity that
+     * lists the destinations to which the volume has already written.
      */
     private VolumeIdentity identity(String group, String volume) throws HostException {
         Path root = place.root(group, volume);

@@ -65,7 +65,10 @@ record FileSums(Exec exec, Path directory, Path scratch) {
         return Optional.empty();
     }
 
-    /** Merges the two sorted lists into the checksums that still hold, and the names of the other files. */
+    /**
+     * Compares the sorted file list with the previous checksums. Writes the checksums that are still valid to
+     * {@code kept}, and the names of all other files to {@code changed}.
+     */
     void split(Path earlier, Path kept, Path changed) throws HostException {
         String settled = RunFiles.read(earlier.resolve(SETTLED));
         try (BufferedReader files = Files.newBufferedReader(directory.resolve(RsyncCopy.FILE_LIST), ISO_8859_1);

@@ -98,7 +98,10 @@ final class Gate {
         change(wanted, List.of(), call);
     }
 
-    /** Stops all of the group's services, including those left by an agent that was killed during this call. */
+    /**
+     * Stops all of the group's services. This includes services that were left running because an agent was killed
+     * during an earlier call of this method.
+     */
     void shut(AutoServices known, Call call) throws HostException {
         change(new AutoServices(known.group(), List.of()), known.services(), call);
     }

@@ -14,7 +14,10 @@ public interface Place {
      */
     Path root(String group, String volume) throws HostException;
 
-    /** All directories from which a deleted file must be removed, including the root. */
+    /**
+     * The root directories of all copies of the volume from which a deleted file must be removed. Includes the volume's
+     * own mount point.
+     */
     List<Path> sides(String group, String volume) throws HostException;
 
     /** Writes a file atomically and durably. */

@@ -21,7 +21,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Volume;
 
-/** Runs a sync from a snapshot, and stores with it what a restore on new appliances needs. */
+/** Runs a sync from a snapshot, and adds the metadata that is needed to restore the copy on new appliances. */
 record RestorableSync(Exec exec, Place place, SyncViews views, Path uploads) {
     private static final Duration CLEAN_UP = Duration.ofSeconds(30);
 

@@ -11,11 +11,12 @@ import sfo.ops.server.RunFiles;
 import sfo.protocol.json.Json;
 
 /**
- * Records on a volume that a restore filled it, so that any member can continue an interrupted one.
+ * A marker file on a volume that records the state of a restore, so that any member can resume the restore after an
+ * interruption.
  *
  * @param origin identifies the volume that was copied
- * @param copies the digests of the manifests. After the restore, this lists only the copies that the volume's sync
- *     services may update
+ * @param copies the digests of the copies' manifests. After the restore, this lists only the copies that the volume's
+ *     sync services may update
  */
 public record RestoreMark(String origin, List<String> copies, SiteCopies.Content content) {
     public static final String FILE = ".sfo/restored-from";

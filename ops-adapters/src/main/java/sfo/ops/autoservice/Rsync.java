@@ -60,7 +60,10 @@ final class Rsync {
         return checked(attempt(arguments, "", call));
     }
 
-    /** Writes a sorted line for each directory and link, and for each file with its size and modification time. */
+    /**
+     * Writes a sorted listing with one line per directory, link and file. A file's line includes its size and
+     * modification time.
+     */
     void list(List<String> arguments, Path into, Call call) throws HostException {
         List<String> argv = new ArrayList<>(List.of("env", "TZ=UTC"));
         argv.addAll(command);
@@ -111,8 +114,8 @@ final class Rsync {
     }
 
     /**
-     * The files that do not exist at the destination yet. Also includes their parents, with a trailing slash, if each
-     * parent is missing there or is a directory.
+     * The files that do not exist at the destination yet. The result also includes each parent directory, with a
+     * trailing slash, unless a non-directory occupies its path at the destination.
      */
     Set<String> unobstructed(Path from, String to, List<String> files, Call call) throws HostException {
         return items(checked(dryRun("--ignore-existing", from, to, files, call)))
@@ -200,7 +203,7 @@ final class Rsync {
         return new String(unescapeBytes(bytes).getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
 
-    /** Undoes rsync's escapes in a name that has one character for each byte. */
+    /** Undoes rsync's octal escapes. In both the name and the result, each character represents one byte. */
     static String unescapeBytes(String name) {
         return ESCAPE.matcher(name)
                 .replaceAll(octal -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(octal.group(1), 8))));

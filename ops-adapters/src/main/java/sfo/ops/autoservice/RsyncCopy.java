@@ -18,7 +18,10 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
 
-/** Reads a copy of a volume with rsync, which is all that its host may offer. Nothing here writes to the copy. */
+/**
+ * Reads a copy of a volume. Uses only rsync, because the copy's host might offer nothing else. Never writes to the
+ * copy.
+ */
 public record RsyncCopy(Exec exec, Destination at) {
     /** The directory with the manifest and the files that it lists. */
     public static final String META = ".sfo/copy";
@@ -100,7 +103,10 @@ public record RsyncCopy(Exec exec, Destination at) {
                 : List.of();
     }
 
-    /** Whether an unprivileged SSH user wrote the copy, and its disk has since been attached here. */
+    /**
+     * Whether the copy is a local directory that stores owners in extended attributes. This happens if an unprivileged
+     * SSH user wrote the copy, and its disk was later attached to this host.
+     */
     private boolean isLocalWithStoredOwners() {
         return at.kind() == Destination.Kind.FOLDER && Files.isDirectory(Path.of(at.text(), FAKE_SUPER));
     }
@@ -131,7 +137,7 @@ public record RsyncCopy(Exec exec, Destination at) {
         options.addAll(List.of("--sparse", "--no-one-file-system"));
         options.addAll(more);
         if (isLocalWithStoredOwners()) {
-            // In a local transfer, the receiver counts as the remote side.
+            // Apply --fake-super only to the sender. In a local transfer, --remote-option applies to the receiver.
             options.addAll(List.of("--fake-super", "--remote-option=--super"));
         }
         options.addAll(ownerOptions(call));

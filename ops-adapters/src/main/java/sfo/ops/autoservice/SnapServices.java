@@ -11,8 +11,8 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.SnapshotName;
 
 /**
- * Distinguishes the snapshots of snapshot services from those of sync services, whose names have the same form. The
- * record is on the volume, so that replication needs no group definition.
+ * Distinguishes the snapshots of snapshot services from those of sync services, whose names have the same form. Each
+ * service's kind is stored on the volume, so that replication needs no group definition.
  */
 public final class SnapServices {
     /** A file on the volume that is rewritten when an operator takes or destroys a snapshot. */

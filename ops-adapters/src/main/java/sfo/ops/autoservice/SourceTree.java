@@ -5,8 +5,8 @@ import sfo.ops.api.HostException;
 import sfo.ops.autoservice.SnapshotVolume.Child;
 
 /**
- * The nested subvolumes and datasets that a service's source directory spans. rsync and find stop at file system boundaries,
- * so each of them is a starting point of its own.
+ * The nested subvolumes and datasets that a service's source directory spans. rsync and find stop at file system
+ * boundaries, so each subvolume or dataset must be passed to them separately.
  *
  * @param directory the source directory, relative to the volume's root
  */
@@ -23,7 +23,10 @@ record SourceTree(String directory, List<Child> children) {
                 .toList();
     }
 
-    /** Fails if a file-level copy would omit a child, or with {@code --delete} remove its earlier copy. */
+    /**
+     * Throws if the files of a nested subvolume or dataset are not visible. A file-level copy would omit them, and
+     * {@code --delete} would remove their earlier copies from the destination.
+     */
     void requireVisible(List<String> excluded) throws HostException {
         List<String> hidden = children.stream()
                 .filter(child -> !child.visible())

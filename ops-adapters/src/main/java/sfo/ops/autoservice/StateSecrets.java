@@ -15,7 +15,7 @@ import sfo.ops.server.RunFiles;
 
 /** The files in a volume's {@code .sfo} that hold passwords, CHAP secrets, the domain account and Samba's ID mappings. */
 public final class StateSecrets {
-    /** The directories that a copy without secrets lacks. */
+    /** The directories that are left out of a copy that must not contain secrets. */
     static final List<String> CONFIDENTIAL = List.of(".sfo/private", ".sfo/chap");
 
     public static final List<String> DIRECTORIES = List.of("private", "state", "chap");

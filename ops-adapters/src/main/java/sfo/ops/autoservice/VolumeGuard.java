@@ -4,7 +4,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.AutoService;
 
-/** Keeps auto-services away from a restore, and from snapshots that are in use. */
+/** Prevents auto-services from running during a restore, and from deleting snapshots that are in use. */
 public interface VolumeGuard {
     VolumeGuard NONE = new VolumeGuard() {};
 
@@ -20,7 +20,10 @@ public interface VolumeGuard {
 
     @FunctionalInterface
     interface Sync<T> {
-        /** @param unlock to be run, on the same thread, once the sync reads only its snapshot */
+        /**
+         * @param unlock releases the volume's lock. Call it on the same thread, once the sync reads only from its
+         *     snapshot
+         */
         T run(Runnable unlock) throws HostException;
     }
 

@@ -29,7 +29,7 @@ public record VolumeIdentity(UUID id, Instant created, List<String> inherited) {
         inherited = List.copyOf(inherited);
     }
 
-    /** Gives a new volume its identity, in place of any that came with its data. */
+    /** Gives a new volume a fresh identity, replacing any identity file that was copied along with its data. */
     public static void create(Path root, Instant now) throws IOException {
         Durable.write(root.resolve(FILE), Json.bytes(new VolumeIdentity(UUID.randomUUID(), now, List.of())));
     }

@@ -172,7 +172,8 @@ public final class VolumeServices implements ServiceRuns {
             if (service.kind() != AutoService.Kind.SNAP) {
                 return names;
             }
-            // Images outlive their volume. Retention must not count those of an earlier volume of the same name.
+            // Snapshot images remain after their volume is destroyed. Retention must not count the images of an earlier
+            // volume that had the same name.
             Instant created = VolumeIdentity.read(place.root(group, service.volume()))
                     .map(VolumeIdentity::created)
                     .orElse(Instant.EPOCH);

@@ -8,7 +8,7 @@ import sfo.ops.api.Lack;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
-/** Promotes a volume once a drill of its group has been stopped. */
+/** Wraps the adapter that promotes a volume, and first stops any running drill of the volume's group. */
 public record AfterDrills(Adapter<PrimaryVolume> primary, ReplicaDrills drills) implements Adapter<PrimaryVolume> {
     @Override
     public Class<PrimaryVolume> kind() {

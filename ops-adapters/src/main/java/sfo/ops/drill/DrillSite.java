@@ -127,7 +127,9 @@ final class DrillSite {
         }
     }
 
-    /** Checks the copy's file system. Mounting has replayed its journal, so a consistent one needs no repair. */
+    /**
+     * Checks the copy's file system. Mounting has replayed its journal, so a consistent file system needs no repair.
+     */
     void checkFileSystem(Volume volume, Call call) throws HostException {
         stopServers(call);
         unmount(volume, call);

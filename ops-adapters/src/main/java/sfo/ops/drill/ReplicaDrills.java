@@ -37,12 +37,15 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Plan;
 
-/** Runs drills on copies of the replicas. Cleans up after a drill whose agent was killed, and yields to a failover. */
+/**
+ * Runs drills on copies of the replicas. Cleans up after a drill whose agent was killed, and stops a drill when a
+ * failover needs the replicas.
+ */
 public final class ReplicaDrills implements Drills, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaDrills.class);
     /**
-     * No drill starts for this long after a volume's promotion, because the group's other volumes may be about to
-     * follow.
+     * No drill starts for this long after a volume's promotion, because the group's other volumes may be about to be
+     * promoted too.
      */
     private static final Duration PROMOTING = Duration.ofSeconds(5);
 
@@ -190,7 +193,8 @@ public final class ReplicaDrills implements Drills, AutoCloseable {
             run.interrupt();
             RunFiles.pause(Duration.ofMillis(20));
         }
-        synchronized (parts) { // Needed because volumes are promoted in parallel.
+        // Lock the cleanup, because a group's volumes are promoted in parallel and each promotion calls this method.
+        synchronized (parts) {
             removeLeftovers(group);
         }
     }

@@ -53,7 +53,7 @@ final class StockClients {
     }
 
     /**
-     * Lists each share, and returns those that refused every identity available to the drill.
+     * Lists each share's top directory, and returns the shares that denied access to every login that the drill tried.
      *
      * @param smbState the directory of Samba's databases on the copy; empty for NFS
      */
@@ -108,8 +108,8 @@ final class StockClients {
     }
 
     /**
-     * Whether the error only means that access was refused. A user may have no directory yet, and a drill cannot
-     * resolve domain accounts.
+     * Whether the error only means that access was refused. This includes a per-user share whose directory does not
+     * exist yet, and an unknown domain account, because a drill cannot resolve domain accounts.
      */
     private boolean isRefusal(Share share, String said) {
         return DENIED.matcher(said).find()

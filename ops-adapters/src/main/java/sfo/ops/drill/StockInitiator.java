@@ -18,7 +18,7 @@ import sfo.protocol.plan.Resource.AnsweringTargets;
 /**
  * Reads the start and the end of each LUN with QEMU's initiator, which the built-in mirror's packages provide.
  *
- * @param mountPoints by group and volume, where the CHAP secrets are
+ * @param mountPoints maps a group and a volume to the mount point under which the CHAP secrets are stored
  */
 record StockInitiator(Exec exec, BiFunction<String, String, Path> mountPoints) {
     static final String TOOL = "qemu-io";

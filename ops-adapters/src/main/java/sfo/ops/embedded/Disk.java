@@ -144,7 +144,7 @@ final class Disk {
         try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
             channel.force(true);
         } catch (IOException e) {
-            // Windows cannot open a directory, so it relies on the rename alone.
+            // Ignore the error on Windows, where a directory cannot be opened for flushing.
             if (java.io.File.separatorChar == '/') {
                 throw e;
             }

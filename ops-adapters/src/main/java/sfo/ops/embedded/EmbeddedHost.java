@@ -102,7 +102,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
                 () -> Runtime.getRuntime().halt(137));
     }
 
-    /** @param death what an injected {@code die} does */
+    /** @param death the action to run when a test injects the {@code die} fault */
     static EmbeddedHost open(Path root, String appliance, String mirrorAddress, List<String> witnesses, Runnable death)
             throws HostException {
         return open(root, appliance, mirrorAddress, witnesses, List.of(), death);
@@ -354,7 +354,7 @@ public final class EmbeddedHost implements Host, AutoCloseable {
     @Override
     public void whenServerEnds(Consumer<String> listener) {}
 
-    /** Steps here start no commands. */
+    /** Always 0, because embedded steps start no processes. */
     @Override
     public int endOrphans(String tag, Call call) {
         return 0;

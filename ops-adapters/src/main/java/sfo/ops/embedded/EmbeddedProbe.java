@@ -11,9 +11,9 @@ import sfo.ops.api.LifeProbe;
 import sfo.protocol.control.Views;
 
 /**
- * Simulates liveness probes. If the link is intact, a failover address answers while it is open, a NIC's address while
- * its appliance has power, and a ping target always. Loopback addresses prove nothing, because all appliances share
- * them.
+ * Simulates liveness probes. No address answers over a cut link. Otherwise a failover address answers while its
+ * interface is open, a NIC's address answers while its appliance has power, and a ping target always answers. Loopback
+ * addresses prove nothing, because all appliances share them.
  */
 final class EmbeddedProbe implements LifeProbe {
     private final EmbeddedHost host;

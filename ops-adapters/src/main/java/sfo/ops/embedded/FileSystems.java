@@ -115,7 +115,8 @@ final class FileSystems implements Adapter<Resource.MountedVolume> {
 
             Disk.write(file(id), new Mount(resource.mountPoint(), id.group(), id.volume()));
             if (!found.equals(resource.claim())) {
-                // The padding overwrites the end of a longer claim.
+                // Pad with spaces, because the file is overwritten in place and the previous claim may have been
+                // longer.
                 String text = String.format("%-256s", Json.text(resource.claim()));
                 volumes.write(id, CLAIM, 0, text.getBytes(StandardCharsets.UTF_8), false);
             }

@@ -9,7 +9,7 @@ import sfo.protocol.plan.Resource.IsolationLease;
 
 /** Simulates an isolation lease as a file with a deadline on the monotonic clock. Every address lookup checks it. */
 final class Leases {
-    /** @param until by {@link System#nanoTime()}, which all processes of a machine share */
+    /** @param until a value of {@link System#nanoTime()}, whose clock all processes on a machine share */
     record Deadline(long until) {}
 
     private Leases() {}

@@ -70,7 +70,7 @@ final class MirrorWatch implements AutoCloseable {
                 TimeUnit.MILLISECONDS);
     }
 
-    /** Nothing is written after this returns. */
+    /** Stops polling. This object writes nothing after the method returns. */
     @Override
     public void close() {
         Optional<ScheduledExecutorService> running;

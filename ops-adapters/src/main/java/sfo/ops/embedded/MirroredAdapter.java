@@ -14,7 +14,8 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 /**
- * Starts the mirror during a handover. Its fact is the target's {@code export}, and is absent if it is not replicating.
+ * Starts the mirror during a handover. The only fact is the target's {@code export}, which is absent unless the mirror
+ * is replicating.
  */
 final class MirroredAdapter implements Adapter<Resource.MirroredVolume> {
     private final EmbeddedHost host;

@@ -118,7 +118,7 @@ final class NetworkAdapters {
                 .orElse(Facts.NOTHING);
     }
 
-    /** Whether the interface matches the definition and has reached at least that state. */
+    /** Whether the interface matches the definition and has reached at least the state {@code least}. */
     private boolean matches(FailoverInterface definition, Facts facts, State least) {
         try {
             return !facts.isNothing()

@@ -106,7 +106,8 @@ final class PrimaryAdapter implements Adapter<Resource.PrimaryVolume> {
             return; // Nothing to undo: the volume was already primary, and a claim is never lowered.
         }
         host.change(() -> {
-            // After a boot, the record can name a role that is not running.
+            // Check the runtime state too, because after a boot the stored record can still say PRIMARY although the
+            // volume is idle.
             boolean runs = volumes.running(id).role() == Role.PRIMARY;
             Entry found = runs ? volumes.settle(id) : volumes.need(id);
             boolean secondary = before.get("role").equals("secondary");

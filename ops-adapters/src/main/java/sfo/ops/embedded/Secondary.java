@@ -40,8 +40,8 @@ final class Secondary {
     }
 
     /**
-     * Exporting the replica overwrites nothing, so it keeps its data and any unreplicated writes until a primary
-     * connects.
+     * The record of a replica that has just been exported. Exporting overwrites nothing, so the replica keeps its data
+     * and any unreplicated writes until a primary connects.
      */
     private static Entry offered(Entry entry, Claim claim, boolean equal) {
         if (!equal && entry.sync() == Sync.SOLO) {

@@ -22,7 +22,8 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 /**
- * Simulates a server as a file in the group's namespace directory. The file's list of shares is the adapter's facts.
+ * Simulates a server as a file in the group's namespace directory. The adapter reports the shares listed in that file
+ * as its facts.
  */
 final class ServerAdapters {
     /** @param mounts the mount points, by volume name */
@@ -52,7 +53,9 @@ final class ServerAdapters {
                 .resolve(protocol.name().toLowerCase(Locale.ROOT));
     }
 
-    /** The share as the group's server on {@code appliance} serves it now; empty if it does not. */
+    /**
+     * Looks up a share in the group's server on {@code appliance}; empty if that server does not serve the share now.
+     */
     static Optional<Served> served(World world, String appliance, String group, Protocol protocol, String name)
             throws IOException {
         return served(world, appliance, Disk.read(file(world, appliance, group, protocol), Server.class), name);

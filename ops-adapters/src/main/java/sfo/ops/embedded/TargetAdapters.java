@@ -20,8 +20,8 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 /**
- * Simulates an iSCSI server as a file in the group's namespace directory. The file's list of targets is the adapter's
- * facts.
+ * Simulates an iSCSI server as a file in the group's namespace directory. The adapter reports the targets listed in
+ * that file as its facts.
  */
 final class TargetAdapters {
     /** @param mounts the mount points, by volume name */

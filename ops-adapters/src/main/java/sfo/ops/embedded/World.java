@@ -21,7 +21,10 @@ import java.util.concurrent.locks.ReentrantLock;
  * The directory that simulates the power, links and addresses of a set of appliances. Several processes can share it.
  */
 public final class World {
-    /** The switch's name for {@link #cutLink}. An appliance without that link has no carrier and reaches nothing. */
+    /**
+     * The switch's name for {@link #cutLink}. An appliance whose link to the switch is cut has no carrier and reaches
+     * nothing.
+     */
     public static final String SWITCH = "switch";
 
     private static final long LOCK_SECONDS = 10;
@@ -30,7 +33,10 @@ public final class World {
     /** @param boot the number of times that the appliance was powered on */
     public record Power(boolean on, long boot) {}
 
-    /** An address that an appliance serves for a group. The entry is valid only during that boot. */
+    /**
+     * An address that an appliance serves for a group. The entry is valid only while the appliance's boot number equals
+     * {@code boot}.
+     */
     public record Wire(String address, String appliance, long boot, String mac, String group) {}
 
     /** Something that reads and changes files. */
@@ -65,7 +71,7 @@ public final class World {
         return appliance(name).resolve("run");
     }
 
-    /** The appliance's power state. One that was never switched on is off, with boot number 0. */
+    /** The appliance's power state. An appliance that was never switched on is off, with boot number 0. */
     public Power power(String appliance) throws IOException {
         Path file = root.resolve("power").resolve(appliance);
         try {

@@ -8,7 +8,8 @@ import java.util.stream.Stream;
 
 /**
  * The Linux architectures on which the real adapters run. The system call numbers, flags and structures in the Java
- * code must be the same on all of them. O_DIRECT, O_DIRECTORY, O_NOFOLLOW and struct stat are not.
+ * code must be the same on all of them. Do not use O_DIRECT, O_DIRECTORY, O_NOFOLLOW or struct stat, which differ
+ * between them.
  */
 public enum Architecture {
     AMD64("x86_64-linux-gnu"),
@@ -29,7 +30,7 @@ public enum Architecture {
         };
     }
 
-    /** Explains an empty {@link #current}. */
+    /** The error message to use when {@link #current} is empty. */
     public static String unsupported() {
         return "real appliances need 64-bit Linux on amd64 or arm64, and this is " + platform();
     }
@@ -42,7 +43,7 @@ public enum Architecture {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The paths at which this host may have a file that belongs below a library directory. */
+    /** The candidate paths of a file in this host's library directories. */
     public static List<Path> libraryPaths(String file) {
         Stream<String> multiarch =
                 current().stream().flatMap(own -> Stream.of("/usr/lib/" + own.triplet, "/lib/" + own.triplet));

@@ -3,12 +3,16 @@ package sfo.ops.exec;
 import java.util.List;
 
 /**
- * Determines which limits apply to a command. The kind follows from the command line, so that no caller can forget it.
+ * Determines which limits apply to a command. The kind is derived from the command line, so that a caller cannot forget
+ * to specify it.
  */
 enum CommandKind {
     /** Killed at its deadline or at the output limit. Its output is complete, or the call fails. */
     ORDINARY,
-    /** A read-only file system check. It is killed at its deadline, which its progress extends. */
+    /**
+     * A read-only file system check. It is killed at its deadline, but the deadline is extended while the check makes
+     * progress.
+     */
     CHECK,
     /** An offline repair. It is never killed, and the caller waits for it beyond the deadline. */
     REPAIR,

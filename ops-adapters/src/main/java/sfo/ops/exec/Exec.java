@@ -27,11 +27,11 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
 /**
- * Starts commands: argv lists, a time limit, bounded output. The only class of the product that starts a process.
- * No limit interrupts a repair or a resize; see {@link CommandKind}.
+ * Runs commands from argument lists, with limits on their time and output. Apart from the demo's lab, the product
+ * starts all its processes here. Repairs and resizes are never killed at a limit; see {@link CommandKind}.
  */
 public final class Exec {
-    /** An ordinary command that prints more is killed, and its call fails. */
+    /** The output limit in bytes. An ordinary command that exceeds it is killed, and its call fails. */
     public static final int MAX_OUTPUT = 8 << 20;
 
     private static final String TAG = "SFO_STEP";
@@ -46,8 +46,8 @@ public final class Exec {
     private static final Duration GRACE = Duration.ofSeconds(2);
 
     /**
-     * A wrapper that shields a command from signals to the agent's process group, and from the pipes that close when
-     * the agent ends.
+     * A wrapper that protects a command from signals to the agent's process group, and from SIGPIPE after the agent has
+     * exited.
      */
     private static final List<String> SHIELD = List.of("setsid", "--wait", "env", "--ignore-signal=PIPE");
 
@@ -106,7 +106,7 @@ public final class Exec {
 
     /**
      * Runs {@code from | into}, without a limit on the piped data. Returns the second command's output and the errors
-     * of both. The exit code is the second's, or the first's if only that failed.
+     * of both. The exit code is that of the second command, unless only the first command failed.
      *
      * @throws HostException as {@link #run} does
      */
@@ -238,8 +238,8 @@ public final class Exec {
     }
 
     /**
-     * Starts a daemon in a session of its own, which outlives the agent and carries no step's tag; its output goes to
-     * {@code log}. It is not awaited: the caller asks the daemon itself whether it serves.
+     * Starts a daemon in a new session, with its output going to {@code log}. The daemon outlives the agent and carries
+     * no step's tag. This method does not wait until the daemon is ready, so the caller must check that.
      */
     public void daemon(List<String> argv, Map<String, String> environment, Path log) throws HostException {
         List<String> session = new ArrayList<>(List.of("setsid", "--fork"));
@@ -247,7 +247,8 @@ public final class Exec {
         ProcessBuilder builder = new ProcessBuilder(session);
         builder.environment().remove(TAG);
         builder.environment().remove(RUN);
-        // The launcher limits arenas to keep the agent small. A server with many clients needs the default.
+        // Do not pass on the malloc arena limit that the launcher sets to keep the agent small. A server with many
+        // clients needs the default.
         builder.environment().remove("MALLOC_ARENA_MAX");
         builder.environment().put("LC_ALL", "C");
         builder.environment().putAll(environment);

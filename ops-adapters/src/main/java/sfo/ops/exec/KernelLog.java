@@ -7,7 +7,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads the messages that the kernel logs after this was opened. It stays open for the life of the process. */
+/**
+ * Reads the kernel messages that are logged after this object is created. The log stays open for the life of the
+ * process.
+ */
 public final class KernelLog {
     private static final int O_NONBLOCK = 0x800;
     private static final int O_CLOEXEC = 0x80000;
@@ -31,8 +34,8 @@ public final class KernelLog {
         static native long lseek(int fd, long offset, int whence) throws LastErrorException;
 
         /**
-         * Reports failure by its result. Nearly every call fails with EAGAIN, and an exception would cost more than the
-         * call.
+         * Returns -1 on failure instead of throwing. Nearly every call fails with EAGAIN, and an exception would cost
+         * more than the call.
          */
         static native NativeLong read(int fd, byte[] buffer, NativeLong bytes);
     }

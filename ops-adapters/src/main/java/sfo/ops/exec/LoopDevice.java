@@ -8,8 +8,8 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 
 /**
- * A new loop device, which the kernel detaches once it is closed here and not mounted. Unlike {@code mount -o loop}, this
- * does not examine the host's other loop devices. That would hang on a volume whose writes are held.
+ * A new loop device, which the kernel detaches once this object is closed and the device is unmounted. Used instead of
+ * {@code mount -o loop}, which examines the host's other loop devices and would hang on a volume whose writes are held.
  */
 public final class LoopDevice implements AutoCloseable {
     private static final int O_RDWR_CLOEXEC = 0x80002;

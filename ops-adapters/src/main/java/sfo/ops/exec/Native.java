@@ -23,8 +23,8 @@ import java.util.Set;
 
 /**
  * System calls that the JDK lacks, for file systems and for the sockets of other processes and libraries. Access to
- * another user's process needs root. A borrowed socket is closed before each method returns, so its connection still
- * ends when its owner dies.
+ * another user's process needs root. A method that duplicates another process's socket closes the duplicate before
+ * returning, so the connection still ends when that process dies.
  */
 public final class Native {
     private static final int SYS_PIDFD_OPEN = 434;
@@ -66,7 +66,10 @@ public final class Native {
     private static final int EPERM = 1;
     private static final int SHUT_RDWR = 2;
     private static final int ENOTCONN = 107;
-    /** EBADF, ENOTSOCK: closed since it was listed. ENOPROTOOPT, EOPNOTSUPP: not TCP. */
+    /**
+     * Errors that mean that a descriptor was closed after it was listed (EBADF, ENOTSOCK), or is not a TCP socket
+     * (ENOPROTOOPT, EOPNOTSUPP).
+     */
     private static final Set<Integer> NOT_A_TCP_SOCKET = Set.of(9, 88, 92, 95);
 
     /** The libc functions that this class calls. */
@@ -107,11 +110,11 @@ public final class Native {
     /**
      * A TCP socket that listens or is connected.
      *
-     * @param fd its number in its process
-     * @param silence how long it has heard nothing from its peer, data or acknowledgement; empty if it listens
-     * @param transferred the bytes that it has received, and that its peer has acknowledged
-     * @param sinceSent how long ago it last sent data
-     * @param unanswered whether it has received no data since then
+     * @param fd the descriptor number in the owning process
+     * @param silence the time since data or an acknowledgement last arrived; empty for a listening socket
+     * @param transferred the bytes received, plus the sent bytes that the peer has acknowledged
+     * @param sinceSent the time since the socket last sent data
+     * @param unanswered whether no data has arrived since the socket last sent data
      */
     public record Tcp(int fd, Optional<Duration> silence, long transferred, Duration sinceSent, boolean unanswered) {}
 
@@ -133,9 +136,9 @@ public final class Native {
     }
 
     /**
-     * Returns the TCP sockets of process {@code pid}, after setting each to time out when its peer is silent for
-     * {@code limit}, even if idle. Accepted connections inherit the timeout. Each is also tuned for low latency. Costs
-     * the same however many connections the host has.
+     * Sets every TCP socket of process {@code pid} to time out when its peer is silent for {@code limit}, even on an
+     * idle connection, and tunes it for low latency. Returns the sockets. Accepted connections inherit the timeout. The
+     * cost does not depend on how many other connections the host has.
      */
     public static List<Tcp> boundSilence(long pid, Duration limit) throws IOException {
         List<Tcp> found = new ArrayList<>();

@@ -10,8 +10,9 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a daemon through its pid file, cheaply enough for every probe. The process is identified once. Its command line
- * in /proc then stays open, and is readable only until that very process exits, even if its ID is reused.
+ * Finds a daemon through its pid file, cheaply enough for every probe. After identifying the process once, this class
+ * keeps its /proc/PID/cmdline open. That open file yields no data once the process has exited, even if its PID is
+ * reused.
  */
 public final class PidFile {
     private final Path file;

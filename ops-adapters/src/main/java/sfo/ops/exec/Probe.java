@@ -10,7 +10,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import sfo.ops.api.HostException;
 
-/** Work that may hang. It runs on a thread of its own, one run at a time, and callers see its last result. */
+/**
+ * Runs work that may hang on a background thread, one run at a time. Callers see the result of the last completed run.
+ */
 public final class Probe<T> {
     private static final ExecutorService THREADS = DaemonThreads.pool("probe");
 
@@ -36,7 +38,7 @@ public final class Probe<T> {
         return run.isDone() ? OptionalLong.empty() : startedAt;
     }
 
-    /** Waits until the run in progress has ended or is this old. */
+    /** Waits until the current run has ended, or has been running for {@code age}. */
     public void await(Duration age) throws HostException {
         CompletableFuture<Void> current;
         long left;

@@ -43,7 +43,7 @@ public final class ProcFs {
     public static String name(Path process) {
         String number = "process " + process.getFileName();
         try {
-            // The kernel truncates the name, possibly inside a multibyte character.
+            // Decode leniently, because the kernel may have truncated the name inside a multibyte character.
             return new String(Files.readAllBytes(process.resolve("comm")), StandardCharsets.UTF_8).strip() + " ("
                     + number + ")";
         } catch (IOException gone) {

@@ -11,7 +11,7 @@ import java.util.concurrent.locks.LockSupport;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
-/** A shared fcntl lock. Unlike Java's own locks, it stays when another thread closes the same file. */
+/** A shared fcntl lock. Unlike Java's own locks, it is not released when another thread closes the same file. */
 public final class ReadLock {
     private static final int O_RDONLY_CLOEXEC = 0x80000;
     private static final int F_OFD_SETLK = 37;

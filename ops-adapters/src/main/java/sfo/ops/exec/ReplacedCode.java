@@ -9,13 +9,16 @@ import java.util.regex.Pattern;
 
 /** Finds out whether a package update has replaced the program or a library of a running process. */
 public final class ReplacedCode {
-    /** An executable mapping of an installed file or a versioned library; see proc_pid_maps(5). Code in temporary files is deleted on purpose. */
+    /**
+     * Matches an executable mapping of a deleted system file or versioned library; see proc_pid_maps(5). Temporary
+     * files do not match, because programs delete those on purpose.
+     */
     private static final Pattern REPLACED = Pattern.compile(
             "(?m)^\\S+ ..x. \\S+ \\S+ \\d+ +(/(?:usr|opt|lib|lib64|bin|sbin)/.*?|/[^:\\n]*\\.so\\.[\\d.]+)(?:\\.dpkg-\\w+)?(?<!\\.tmp) \\(deleted\\)$");
 
     private ReplacedCode() {}
 
-    /** The first such file; empty if there is none, or if the process has exited. */
+    /** The first replaced file that the process has mapped; empty if there is none, or if the process has exited. */
     public static Optional<String> of(long pid) {
         try {
             return in(Files.readString(Path.of("/proc/" + pid + "/maps"), StandardCharsets.ISO_8859_1));

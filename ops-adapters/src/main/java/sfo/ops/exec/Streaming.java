@@ -13,8 +13,8 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
 /**
- * A running command whose input or output is a stream of any length. Closing it early kills it, so it cannot mistake
- * truncated input for complete.
+ * A running command whose input or output is a stream of any length. Closing this object early kills the command, so
+ * that the command cannot mistake truncated input for complete input.
  */
 public final class Streaming implements AutoCloseable {
     /** Exit values above this mean that a signal ended the process. */

@@ -14,13 +14,13 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
 /**
- * Suspends I/O briefly, such that no deadline or crash leaves it suspended.
+ * Suspends I/O briefly, and ensures that it is resumed even after a timeout or a crash.
  *
- * <p>A guard process, which the agent never kills, runs both commands. It resumes when the work ends, when the agent
- * dies, or at a time limit. If the guard is killed, the agent starts another. If both the guard and the agent are
- * killed, {@link #recover} resumes the I/O.
+ * <p>A guard process, which the agent never kills, runs the suspend and resume commands. It resumes the I/O when the
+ * work ends, when the agent dies, or at a time limit. If the guard is killed, the agent starts another guard. If both
+ * the guard and the agent are killed, {@link #recover} resumes the I/O.
  *
- * @param record a file in the run directory that exists while a suspension of ours may be in effect
+ * @param record a file in the run directory that exists while this class may have the I/O suspended
  */
 public record Suspension(Exec exec, Path record) {
     private static final Logger LOG = LoggerFactory.getLogger(Suspension.class);

@@ -19,7 +19,7 @@ public final class Systemd {
         if (!isRunning()) {
             return false;
         }
-        // The exit code is non-zero for every state except "running".
+        // Ignore the exit code, which is non-zero for every state except "running".
         Exec.Output state = exec.run(call, "systemctl", "is-system-running");
         if (state.out().isBlank()) {
             throw new HostException(

@@ -18,7 +18,10 @@ final class TaggedProcesses {
     /** Marks a command that is never killed. The value is the device that it works on. */
     static final String MUST_FINISH = "SFO_MUST_FINISH";
 
-    /** The longest time for which a process in exec has no environment, on a busy machine. */
+    /**
+     * During an exec call, a process briefly has no environment. This is the longest that the gap is expected to last
+     * on a busy machine.
+     */
     private static final Duration EXEC_TAKES = Duration.ofSeconds(1);
 
     private static final long POLL_MILLIS = 100;
@@ -49,7 +52,9 @@ final class TaggedProcesses {
         }
     }
 
-    /** Kills the tagged processes, and repeats the scan until it finds none, because one may fork during a scan. */
+    /**
+     * Kills the tagged processes, and repeats the scan until it finds none, because a process may fork during a scan.
+     */
     static int endAll(String variable, String value, Call call) throws HostException {
         int ended = 0;
         for (List<ProcessHandle> found = carriers(variable, value);
@@ -79,7 +84,7 @@ final class TaggedProcesses {
         }
     }
 
-    /** Names the kernel functions in which the process is blocked, if the kernel tells. */
+    /** Names the kernel functions in which the process is blocked, if its kernel stack is readable. */
     private static String kernelWait(ProcessHandle process) {
         try {
             return ", which waits in the kernel at "

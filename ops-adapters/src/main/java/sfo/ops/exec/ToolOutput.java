@@ -6,7 +6,9 @@ import java.util.regex.Pattern;
 
 /** Shortens a failed command's output for a message. */
 public final class ToolOutput {
-    /** Some tools name the cause first, and others last. */
+    /**
+     * Lines are kept from both ends of the output, because some tools print the cause first and others print it last.
+     */
     private static final int LINES_AT_EACH_END = 3;
 
     private static final int LINE_LENGTH = 400;
@@ -14,7 +16,10 @@ public final class ToolOutput {
     /** Phrases that must survive shortening, because callers search for them to choose their advice. */
     private static final List<String> CAUSES = List.of("No space left", "permission denied");
 
-    /** nft reports an error for every rule of a script: its position, the error, the rule, and a line of markers. */
+    /**
+     * Matches the context that nft prints with each error in a script: the position, the rule and a line of markers.
+     * Removing it leaves only the error messages.
+     */
     private static final Pattern NFT_CONTEXT = Pattern.compile("(?m)^/dev/stdin:[\\d:-]+ |^.*\\n[ \\t~]*+\\^[ ~^]*$");
 
     private ToolOutput() {}

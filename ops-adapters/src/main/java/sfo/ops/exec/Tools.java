@@ -13,13 +13,13 @@ import sfo.ops.api.Lack;
 public final class Tools {
     private Tools() {}
 
-    /** @param packages by tool, the Debian package that has it */
+    /** @param packages maps each tool to the Debian package that provides it */
     public static List<Lack> lacks(Map<String, String> packages) {
         return lacks(packages, false);
     }
 
     /**
-     * @param packages by tool, the Debian package that has it
+     * @param packages maps each tool to the Debian package that provides it
      * @param modules the required kernel modules
      */
     public static List<Lack> lacks(Map<String, String> packages, boolean fuse, String... modules) {
@@ -65,7 +65,8 @@ public final class Tools {
             }
             return false;
         } catch (IOException e) {
-            return true; // Assume that it exists if the lists are unreadable.
+            // Assume that the module exists if the module lists are unreadable.
+            return true;
         }
     }
 

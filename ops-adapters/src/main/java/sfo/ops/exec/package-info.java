@@ -1,4 +1,7 @@
-/** The one place that starts processes: argv lists, time limits, bounded output, no shell; daemons in sessions of their own. */
+/**
+ * Starts the agent's external processes. Commands are argument lists that run without a shell, with limits on their
+ * time and output. Each daemon runs in a separate session.
+ */
 @NullMarked
 package sfo.ops.exec;
 

@@ -43,7 +43,7 @@ public final class Faults {
     private final Path folder;
     private final Runnable death;
 
-    /** @param death what {@code die} does */
+    /** @param death the action to run when a test injects the {@code die} fault */
     public Faults(Path folder, Runnable death) {
         this.folder = folder;
         this.death = death;

@@ -48,7 +48,7 @@ record Secrets(Map<String, String> options) {
         return masked;
     }
 
-    /** Omits the values, which a record's default would print. */
+    /** Omits the secret values, which a record's default toString would print. */
     @Override
     public String toString() {
         return "Secrets" + options.keySet();
