@@ -114,7 +114,7 @@ class DrbdDisksIT extends Scenario {
         a.sh(plugIn);
         failBackAndVerify();
 
-        // A blank disk has taken its path.
+        // A blank disk appears at the original disk's path.
         cluster.failOverTo(b);
         a.boot();
         a.sh(erase + "; " + plugIn);
@@ -133,7 +133,7 @@ class DrbdDisksIT extends Scenario {
         failBackAndVerify();
     }
 
-    /** Starts a. An undo reports the state of its replica only once it has stepped down. */
+    /** Starts appliance a, and waits until it has stepped down and a dry-run undo reports this reason code. */
     private void awaitStandbyWith(String code) {
         cluster.start();
         b.sfo.awaitDryRun(
