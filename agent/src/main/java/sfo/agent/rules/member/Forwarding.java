@@ -20,10 +20,10 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
- * Forwards a planned request from a standby to the active appliance, and its progress and answer back.
+ * Forwards a planned request from a standby to the active appliance, and relays the progress and the answer back.
  *
- * <p>The active appliance runs the request as if it had been typed there, so safety does not depend on these messages. It
- * drops a request that is more than a few seconds old. The standby waits longer than that, so a request never starts
+ * <p>The active appliance runs the request as if it had been typed there, so safety does not depend on these messages.
+ * It drops a request that is more than a few seconds old. The standby waits longer than that, so a request never starts
  * after its operator was told that no answer came.
  */
 final class Forwarding {
@@ -64,7 +64,9 @@ final class Forwarding {
         }
     }
 
-    /** Shows this saga's steps to the operator whose forwarded move brings the group here. */
+    /**
+     * If this appliance forwarded a move and is now receiving the group, shows the local saga's steps to the operator.
+     */
     void follow(String saga) {
         operation.stage(Forwarded.class).ifPresent(state -> operation.enter(state, saga));
     }

@@ -19,7 +19,7 @@ import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 
-/** Composes this member's heartbeats from all machines, and passes a peer's heartbeat to each of them. */
+/** Builds this member's heartbeats from its state machines, and passes each peer heartbeat to those state machines. */
 final class Heartbeats {
     private static final BiConsumer<Sender, Conclusion> CONCLUSIONS = new Dispatch<Conclusion, Sender>(Conclusion.class)
             .on(Conclusion.Adopt.class, (s, adopt) -> s.m.claims.adopt(adopt.claim(), "reported by " + s.peer))
@@ -105,8 +105,9 @@ final class Heartbeats {
     }
 
     /**
-     * Whether the sender still considers this appliance the owner of the destroyed group, under its last claim or an
-     * earlier one. A claim of another appliance could belong to a new group with the same name.
+     * Whether the sender has missed the group's destruction: it still reports this appliance as the owner, under the
+     * last claim or an earlier claim. Another appliance's claim does not count, because it could belong to a new group
+     * with the same name.
      */
     private static boolean missedDestruction(DecisionContext context, Beat beat) {
         return beat.claim().appliance().equals(context.self())
@@ -121,7 +122,8 @@ final class Heartbeats {
         for (Conclusion conclusion : GroupRules.onBeat(
                 context.journal(), context.self(), context.me().boot(), m.giver.permit(), beat, confirmations)) {
             if (conclusion instanceof Conclusion.Confirmed) {
-                // Store the replica record after the claim that it depends on, and before the resume that needs it.
+                // Store the replica vote record at this point: it depends on the claim that was just adopted, and
+                // resuming depends on the record.
                 m.vote.onHeartbeat(beat);
             }
             CONCLUSIONS.accept(new Sender(m, beat.from()), conclusion);

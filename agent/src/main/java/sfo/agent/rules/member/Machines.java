@@ -30,7 +30,10 @@ import sfo.agent.rules.member.serving.ResumeMachine;
 import sfo.agent.rules.member.serving.Sagas;
 import sfo.protocol.events.GroupEvent;
 
-/** A member's machines for one decision, in dependency order: each is given only machines that precede it. */
+/**
+ * A member's state machines, created for one decision. They are listed in dependency order: each uses only the state
+ * machines before it.
+ */
 final class Machines {
     final DecisionContext context;
     final CurrentOperation operation;

@@ -15,7 +15,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 
-/** Routes each input, peer message and signal to the machines that it concerns. */
+/** Routes each input, peer message and signal to the state machines that it concerns. */
 public final class MemberRules {
     private static final BiConsumer<Machines, GroupMessage> MESSAGES = new Dispatch<GroupMessage, Machines>(
                     GroupMessage.class)

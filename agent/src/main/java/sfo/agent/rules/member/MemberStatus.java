@@ -29,7 +29,9 @@ import sfo.protocol.peer.GroupMessage.Beat;
 public final class MemberStatus {
     private MemberStatus() {}
 
-    /** @param saga the saga that is in progress, or else the one that serves */
+    /**
+     * @param saga the saga in progress or, if there is none, the saga that started serving the group
+     */
     public static GroupViews.Known known(
             Member me, GroupState journal, Memory memory, Moment now, Optional<SagaState> saga) {
         Map<String, Beat> heartbeats = memory.liveness().heartbeats();

@@ -14,7 +14,7 @@ import sfo.agent.rules.member.replication.VoteMemory;
 import sfo.agent.rules.member.serving.ResumeMemory;
 
 /**
- * The in-memory state of a member's machines. Unlike the journal, it is lost when the agent stops.
+ * The in-memory state of a member's state machines. Unlike the journal, it is lost when the agent stops.
  *
  * @param definedAt when the definition was last stored, by the monotonic clock
  */

@@ -12,7 +12,10 @@ import sfo.agent.rules.readiness.MoveRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 
-/** Admits an operator's request and passes it to its machine. Requests that change the group run one at a time. */
+/**
+ * Admits an operator's request and passes it to the state machine that handles it. Requests that change the group run
+ * one at a time.
+ */
 final class OperatorRequests {
     private static final BiConsumer<Submitted, OperatorRequest> REQUESTS = new Dispatch<OperatorRequest, Submitted>(
                     OperatorRequest.class)

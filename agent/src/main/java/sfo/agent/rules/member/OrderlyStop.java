@@ -114,7 +114,7 @@ record OrderlyStop(
 
     /**
      * Whether the standby's heartbeat refers to the current link, or that link is still resyncing. A delayed heartbeat
-     * from before the standby's reboot must not end a newer link that it relies on (I4).
+     * from before the standby's reboot must not end a newer link that the standby relies on (I4).
      */
     private static boolean isKnownTo(Beat standby, MirrorState primary) {
         return primary.sync() == MirrorState.Sync.SYNCING

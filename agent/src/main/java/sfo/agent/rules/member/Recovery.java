@@ -47,7 +47,7 @@ final class Recovery {
         m.liveness.expectHeartbeat(active);
     }
 
-    /** Only an operation whose saga reached the journal, or that runs on another appliance, can continue. */
+    /** Aborts the current operation, unless its saga is recorded in the journal or it runs on another appliance. */
     private static void abortUnstoredOperation(Machines m) {
         Optional<String> saga = m.operation.current().flatMap(Operation::saga);
         if (m.operation.isIn(Stage.Forwarded.class)
@@ -63,8 +63,8 @@ final class Recovery {
     }
 
     /**
-     * The agent stopped after the member recorded the saga, but before the saga stored its first event. Nothing was
-     * changed, so the claim is rolled back.
+     * Handles a saga that has no events, because the agent stopped right after the member recorded the saga's start.
+     * The saga changed nothing, so the claim is rolled back.
      */
     static void onSagaNeverOpened(Machines m, String saga) {
         DecisionContext context = m.context;
@@ -134,7 +134,7 @@ final class Recovery {
         }
     }
 
-    /** Closes a stuck saga as if it had been rolled back. The operator takes care of what it left. */
+    /** Closes a stuck saga as if it had been rolled back. The operator must clean up whatever the saga left behind. */
     static void closeSaga(Machines m, Input.SagaRead read, OperatorRequest.Resolve request) {
         DecisionContext context = m.context;
         String saga = read.saga();

@@ -11,7 +11,7 @@ import sfo.protocol.events.GroupEvent;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.events.SagaEvent.Outcome;
 
-/** Records the end of a saga in the member's journal, tells the machines, and answers the operator. */
+/** Records the end of a saga in the member's journal, notifies the state machines, and answers the operator. */
 final class SagaOutcomes {
     private SagaOutcomes() {}
 
@@ -23,7 +23,7 @@ final class SagaOutcomes {
         }
         if (!context.journal().openOperation().equals(Optional.of(id))) {
             if (outcome == Outcome.UNDONE && context.journal().servingSaga().equals(Optional.of(id))) {
-                // A higher claim arrived as the saga completed, and rolled it back.
+                // A higher claim arrived just as the saga completed, so the saga was rolled back.
                 context.store((n, at) -> new GroupEvent.Released(n, saga.why(), at));
             }
             return;
@@ -73,7 +73,7 @@ final class SagaOutcomes {
         if (wasServing) {
             context.store((n, at) -> new GroupEvent.Released(n, saga.why(), at));
         }
-        // Clients may have written to a group whose address was open, so it keeps its claim (I4).
+        // Roll the claim back, unless clients may have made writes that only this appliance has (I4).
         if (!saga.lostWhileOpen(context.me().boot())) {
             m.claims.rollBack("rollback: " + saga.why());
         }

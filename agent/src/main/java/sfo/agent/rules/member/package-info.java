@@ -1,7 +1,7 @@
 /**
- * The decisions of a group member: from its journal, its memory and an input to the events to store and the effects to
- * perform. {@link sfo.agent.rules.member.MemberRules} routes each input to the state machines in the packages below
- * this one. Pure, like all rules.
+ * The decision logic of a group member. Given the member's journal, its in-memory state and an input, it returns the
+ * events to store and the effects to perform. {@link sfo.agent.rules.member.MemberRules} routes each input to the state
+ * machines in the subpackages. Like all rules, this code has no side effects.
  */
 @NullMarked
 package sfo.agent.rules.member;

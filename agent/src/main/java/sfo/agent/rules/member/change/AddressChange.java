@@ -16,9 +16,10 @@ import sfo.protocol.peer.GroupMessage;
 /**
  * Gives a served group new failover addresses.
  *
- * <p>Before a failover, a standby probes the addresses in its own copy of the definition. That copy must always contain the
- * address that is served (I1). The active appliance therefore first defines the old and the new addresses together, and
- * changes its interface only after every member has stored that definition. The outcome then removes one of the two sets.
+ * <p>Before a failover, a standby probes the addresses in its own copy of the definition. That copy must always contain
+ * the address that is served (I1). The active appliance therefore first defines the old and the new addresses together,
+ * and changes its interface only after every member has stored that definition. Finally it removes the old addresses
+ * from the definition, or the new addresses if the change failed.
  */
 final class AddressChange {
     private static final String STEP = "members";

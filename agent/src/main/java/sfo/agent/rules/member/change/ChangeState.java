@@ -9,18 +9,18 @@ import sfo.protocol.model.GroupDefinition;
 
 /** The states of a request that creates or changes the definition. */
 public sealed interface ChangeState extends Stage {
-    /** Every voter must store the definition of a new group. */
+    /** Waiting for every voter to store the definition of a new group. */
     record Offering(GroupDefinition offered, Set<String> storedBy) implements ChangeState {}
 
     /**
-     * Every member must store a definition with both the old and the new addresses.
+     * Waiting for every member to store a definition with both the old and the new addresses.
      *
      * @param version the version of that definition
      */
     record Distributing(long version, Set<String> storedBy, List<FailoverInterface> previous, GroupDefinition target)
             implements ChangeState {}
 
-    /** A majority of the old and of the new voters must store the new quorum settings. */
+    /** Waiting for a majority of both the old and the new voters to store the new quorum settings. */
     record Settling() implements ChangeState {}
 
     /**
@@ -31,9 +31,9 @@ public sealed interface ChangeState extends Stage {
     record Adjusting(String id, GroupDefinition target, Optional<List<FailoverInterface>> previous)
             implements ChangeState {}
 
-    /** The new standby must learn that its replica is out of date. */
+    /** Waiting for the new standby to learn that its replica is out of date. */
     record Announcing(String standby) implements ChangeState {}
 
-    /** A majority must store the new standby, and then the mirrors on {@code links} must end. */
+    /** Waiting for a majority to store the change of standby, and then for the mirrors on {@code links} to end. */
     record Switching(String standby, List<String> links) implements ChangeState {}
 }

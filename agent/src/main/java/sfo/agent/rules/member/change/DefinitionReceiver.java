@@ -126,7 +126,10 @@ public final class DefinitionReceiver {
                 message.from(), new GroupMessage.DefinitionKept(context.self(), context.group(), version, refusal));
     }
 
-    /** Drops the group if the sender may destroy it: the claim's owner, or the home if the group was never claimed. */
+    /**
+     * Drops the group if the sender is allowed to destroy it. The sender must be the claim's owner, or the home if the
+     * group was never claimed.
+     */
     public void onDestroyed(GroupMessage.Destroyed message) {
         if (!context.exists() || context.journal().servingSaga().isPresent()) {
             return;

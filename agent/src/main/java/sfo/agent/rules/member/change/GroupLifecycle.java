@@ -23,8 +23,8 @@ import sfo.protocol.peer.GroupMessage;
 /** Creates a group on its home appliance, and destroys it on the active one. */
 public final class GroupLifecycle {
     /**
-     * The wait for voters to store a new group. Each starts the group's actors and journal first, which is slow in an
-     * agent that has just started.
+     * How long to wait for the voters to store a new group. Each voter must first start the group's actors and journal,
+     * which is slow in an agent that has just started.
      */
     private static final Duration OFFER_TIMEOUT = Duration.ofSeconds(20);
 

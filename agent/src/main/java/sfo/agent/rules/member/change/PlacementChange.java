@@ -70,7 +70,8 @@ public final class PlacementChange {
         }
         String text = subject + " is now " + state;
         context.define(changed);
-        // Sent ahead of the answer, so that the member on which the command was typed shows the change at once.
+        // Send the definition before the answer, so that the member where the command was typed shows the change at
+        // once.
         context.otherVoters().forEach(context::sendDefinition);
         Operator by = planned.by();
         context.warn(text + ", by " + by.user() + (by.reason().isEmpty() ? "" : ": " + by.reason()));

@@ -25,14 +25,14 @@ import sfo.protocol.model.Terms;
 /**
  * Changes the quorum settings (members, voters and lease) while the group is served (ADR 0007).
  *
- * <p>At first both the old and the new settings apply on every appliance that knows of the change: a majority of each
- * is required, the active appliance uses the shorter lease, waiting appliances use the longer one, and the lease's
- * traffic gate stays as it was. The active appliance drops the old settings once a majority of each knows of the
- * change. From then on no appliance can win a vote under the old settings alone, because a voter votes only if its
- * definition is the one named in the request.
+ * <p>At first, every appliance that knows of the change applies both the old and the new settings. A decision needs a
+ * majority of the old voters and a majority of the new voters. The active appliance uses the shorter lease, and the
+ * others wait for the longer lease. The gate, which blocks traffic when the lease expires, is unchanged. The active
+ * appliance drops the old settings once both majorities know of the change. From then on no appliance can win a vote
+ * under the old settings alone, because a voter votes only if its definition is the one named in the request.
  *
- * <p>A gate is created before anything relies on it, and removed only when nothing does. The next active appliance
- * continues an unfinished change.
+ * <p>A gate is created before anything relies on it, and removed only after nothing relies on it any more. The next
+ * active appliance continues an unfinished change.
  */
 final class QuorumChange {
     private final DecisionContext context;
@@ -75,7 +75,7 @@ final class QuorumChange {
             context.define(both);
             awaitVoters();
         } else if (override.isPresent() && !GroupRules.isMajority(old(both), responding)) {
-            // The held writes and the lease depend on the same missing voters, so override both.
+            // Override both the replica vote, which holds writes back, and the lease. Both need the missing voters.
             vote.override(override.get());
             lease.override(override.get());
             resources.begin(both.settled());
@@ -110,7 +110,7 @@ final class QuorumChange {
         operation.showRunning("terms", "Confirm the quorum settings with the voters", "");
     }
 
-    /** Drops the old settings as soon as that is safe, also if no operator is waiting. */
+    /** Drops the old settings as soon as that is safe, even if no operator is waiting. */
     void complete() {
         boolean safe = context.exists()
                 && context.definition().former().isPresent()
@@ -156,8 +156,8 @@ final class QuorumChange {
     }
 
     /**
-     * The voters that know of the change. New voters must also have the record of the replicas, or they could elect an
-     * outdated one (ADR 0011).
+     * The voters that know of the change. New voters must also have the replica vote record, or they could elect a
+     * member whose replica is outdated (ADR 0011).
      */
     private Set<String> informed() {
         return liveness.selfAnd(

@@ -24,7 +24,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Nic;
 import sfo.protocol.plan.Plan;
 
-/** Has the serving saga change the resources, and stores the definition only after it has succeeded (I2). */
+/** Asks the serving saga to change the resources, and stores the new definition only if the saga succeeds (I2). */
 final class ResourceChange {
     private final DecisionContext context;
     private final CurrentOperation operation;

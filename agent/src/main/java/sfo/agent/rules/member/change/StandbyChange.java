@@ -60,7 +60,7 @@ public final class StandbyChange {
         return operation.isIn(ChangeState.Announcing.class) || operation.isIn(ChangeState.Switching.class);
     }
 
-    /** {@code sfo group set --replica}. */
+    /** Handles {@code sfo group set --replica}. */
     public void onRequest(String to) {
         List<Reason> reasons = UndoRules.refusing(
                 MoveRules.mayHoldReplicas(context.definition(), to, liveness.heartbeat(to)),
@@ -165,7 +165,10 @@ public final class StandbyChange {
         }
     }
 
-    /** Chooses a standby if there is none, and ends a mirror to a former one that an interrupted change left running. */
+    /**
+     * Chooses a standby if there is none. Also ends any mirror to a former standby, which an interrupted change can
+     * leave running.
+     */
     public void onTick() {
         if (!context.isActive()
                 || !operation.isIdle()

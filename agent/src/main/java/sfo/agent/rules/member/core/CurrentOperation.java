@@ -106,7 +106,7 @@ public final class CurrentOperation {
         finish(Answer.refused(text, List.of(reasons)));
     }
 
-    /** Frees the slot without an answer, which the caller provides later. */
+    /** Clears the current operation without answering it. The caller must send the answer later. */
     public void clear() {
         current = Optional.empty();
     }

@@ -19,8 +19,8 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.peer.GroupMessage;
 
 /**
- * The context of one decision: the time, the journal, and the events and effects collected so far. It holds no state of
- * any machine.
+ * The context of one decision: the time, the journal, and the events and effects collected so far. The state machines
+ * keep their own state elsewhere.
  */
 public final class DecisionContext {
     private final Member me;

@@ -28,7 +28,7 @@ public sealed interface Input {
     /** Sent at every {@link Timings#HEARTBEAT}. */
     record Tick() implements Input {}
 
-    /** Follows {@link MemberEffect.WakeIn}. */
+    /** Sent when the delay requested by {@link MemberEffect.WakeIn} has passed. */
     record Wake() implements Input {}
 
     record Request(String requestId, OperatorRequest request) implements Input {}
@@ -63,7 +63,7 @@ public sealed interface Input {
     /** Answers {@link MemberEffect.ProbeReceiver}. */
     record ReceiverProbed(Claim permit, boolean dead) implements Input {}
 
-    /** Follows {@link MemberEffect.ExpectHeartbeat}. */
+    /** Sent when the timer set by {@link MemberEffect.ExpectHeartbeat} expires. */
     record HeartbeatMissed(String appliance) implements Input {}
 
     /** Answers {@link MemberEffect.Probe}; {@code at} is when the probe began. */
@@ -88,7 +88,7 @@ public sealed interface Input {
     /** The serving saga has probed its resources. */
     record ResourcesProbed(String saga, List<Step> missing, List<String> problems) implements Input {}
 
-    /** The serving saga has applied missing resources again. */
+    /** The serving saga has run the steps for its missing resources again. */
     record Reapplied(String saga, List<String> errors) implements Input {}
 
     /** Answers {@link MemberEffect.CheckHealth}. */
@@ -108,7 +108,10 @@ public sealed interface Input {
     /** Sent after a start, and after a failed write to the journal, which may have lost the last decision. */
     record JournalRead() implements Input {}
 
-    /** {@link Moment#stopping} has changed. {@link MemberEffect.ReadyToStop} follows, unless a peer falls silent. */
+    /**
+     * {@link Moment#stopping} has changed. The member answers with {@link MemberEffect.ReadyToStop}, but that answer
+     * may never come if a peer stops responding.
+     */
     record StopRequested() implements Input {}
 
     /**

@@ -7,10 +7,11 @@ import java.util.Optional;
 /**
  * One appliance's identity in one group, for the lifetime of its agent.
  *
- * @param boot the identity of this boot; a different value means that the host has lost what it was serving
+ * @param boot the identity of this boot; if a stored value differs, the host has rebooted and no longer serves the
+ *     group
  * @param repaired when this appliance's journal was repaired, if the repair may have lost events
  * @param incarnation unique to this run of the agent; the prefix of its heartbeat marks
- * @param fences by appliance, the fence agent that powers it off from here, if any
+ * @param fences the fence agent for each appliance that this appliance can power off
  */
 public record Member(
         String group,

@@ -17,7 +17,7 @@ import sfo.protocol.peer.GroupMessage;
 public sealed interface MemberEffect {
     record Send(String to, GroupMessage message) implements MemberEffect {}
 
-    /** Tells the hello endpoint, the mirrors and the config backups this appliance's role in the group. */
+    /** Publishes this appliance's role in the group to the hello endpoint, the mirrors and the config backups. */
     record PublishStanding() implements MemberEffect {}
 
     /** Answers an operator's request. */
@@ -85,7 +85,7 @@ public sealed interface MemberEffect {
     /** Reads a saga's state; {@link Input.SagaRead} answers. */
     record ReadSaga(String requestId, OperatorRequest request, String saga) implements MemberEffect {}
 
-    /** Whether diverged writes on this group's replicas may be discarded. */
+    /** Sets whether diverged writes on this group's replicas may be discarded. */
     record AcceptLoss(boolean accepted) implements MemberEffect {}
 
     /** Passes on the mirror states in a peer's heartbeat. */
@@ -100,11 +100,11 @@ public sealed interface MemberEffect {
     /**
      * Lets the writes that are held for this link complete without the replica (ADR 0011).
      *
-     * @param discardable whether no client can learn of them, so that they do not count as diverged
+     * @param discardable true if no client can learn that the writes completed; they then do not count as diverged
      */
     record ReleaseWrites(Volume volume, String link, boolean discardable) implements MemberEffect {}
 
-    /** Ends these links at one point in time, without holding writes for the vote. */
+    /** Ends these links simultaneously, without holding writes back for the replica vote. */
     record EndLinks(List<Link> links) implements MemberEffect {}
 
     /** {@link Input.Wake} follows after this time, unless a later {@code WakeIn} replaces the timer. */

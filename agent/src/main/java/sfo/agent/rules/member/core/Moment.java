@@ -10,7 +10,7 @@ import sfo.agent.rules.readiness.PeerResponse;
  * @param wall the wall-clock time, for display and for comparison with times that other appliances recorded
  * @param nanos this agent's monotonic clock, which measures all timeouts
  * @param id a unique value from which new identifiers in this decision are derived
- * @param seen by appliance, when it last responded on a channel other than the groups' heartbeats
+ * @param seen when each appliance last responded on a channel other than the groups' heartbeats
  * @param storable whether events can be written to disk; if not, optional events are skipped
  */
 public record Moment(

@@ -77,7 +77,10 @@ public sealed interface OperatorRequest {
         }
     }
 
-    /** Serves a group from a config backup, under a claim above {@code generation}, the highest found on its volumes. */
+    /**
+     * Serves a group from a config backup. The new claim must exceed {@code generation}, which is the highest claim
+     * generation found on the group's volumes.
+     */
     record Restore(GroupDefinition definition, long generation, Operator by) implements OperatorRequest {}
 
     record Resolve(Operator by) implements OperatorRequest {}

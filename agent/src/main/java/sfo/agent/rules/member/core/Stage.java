@@ -1,6 +1,6 @@
 package sfo.agent.rules.member.core;
 
-/** The state of the operation in progress. The machine that runs the operation defines its own states. */
+/** The state of the operation in progress. The state machine that runs the operation defines its own states. */
 public interface Stage {
     /** Lasts only for the decision that accepts the request. */
     record Starting() implements Stage {}

@@ -1,6 +1,6 @@
 /**
- * The types that a member's state machines share: inputs, effects, the decision context and the current operation.
- * Depends on none of the machines.
+ * The types that a member's state machines share: inputs, effects, the decision context and the current operation. This
+ * package does not depend on any state machine.
  */
 @NullMarked
 package sfo.agent.rules.member.core;

@@ -15,7 +15,7 @@ import sfo.protocol.peer.GroupMessage.Propose.Basis;
  *
  * @param group the definition that names the voters
  * @param basis the candidate's evidence that its replica is up to date; empty if it does not rely on that
- * @param answers by voter, its last answer to this claim
+ * @param answers each voter's last answer to this claim
  */
 public record Ballot(
         GroupDefinition group, Claim claim, Optional<Basis> basis, Map<String, GroupMessage.Acknowledge> answers) {

@@ -37,7 +37,7 @@ public final class Claims {
         return new Claim(Math.max(context.claim().generation(), generation) + 1, context.self(), context.newId());
     }
 
-    /** Stores a claim that this appliance has made or was permitted. */
+    /** Stores a claim that this appliance has made, or has received in a handover permit. */
     public void store(Claim claim, String why) {
         vote.onClaim(claim, lease.isIsolated(), lease.expiryWait());
         context.store((n, at) -> new GroupEvent.ClaimKnown(n, claim, why, at));
@@ -70,8 +70,8 @@ public final class Claims {
     }
 
     /**
-     * Whether the claim is a proposal that this appliance abandoned. An appliance that has lost its journal cannot tell
-     * an abandoned proposal from a claim that it won.
+     * Whether the claim is a proposal that this appliance abandoned. Always false after the loss of the journal,
+     * because the appliance then cannot tell an abandoned proposal from a claim that it won.
      */
     private boolean isAbandonedProposal(Claim claim) {
         return claim.appliance().equals(context.self())

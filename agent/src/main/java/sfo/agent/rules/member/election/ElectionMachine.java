@@ -21,7 +21,9 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.GroupMessage.Propose.Basis;
 
-/** Grants and requests votes. The election's state is the journal, and a candidate's {@link Ballot}. */
+/**
+ * Grants and requests votes. The election's state is kept in the journal and, on a candidate, in its {@link Ballot}.
+ */
 public final class ElectionMachine {
     private final DecisionContext context;
     private final LivenessMachine liveness;
@@ -73,15 +75,17 @@ public final class ElectionMachine {
     }
 
     private Vote voteAsStandby(GroupMessage.Propose proposal) {
-        // The first release sends no version and no mark, and counts only the members as voters.
+        // An agent of the first release sends no definition version and no heartbeat mark, and counts only the members
+        // as voters.
         boolean unversioned = proposal.definitionVersion() == 0;
-        // 4. Both have the same definition, and so agree on the voters and the lease (ADR 0007).
+        // 4. The voter and the candidate have the same definition, and so agree on the voters and the lease (ADR 0007).
         if (unversioned
                 ? !hasOnlyMembers()
                 : proposal.definitionVersion() != context.journal().version()) {
             return Vote.OTHER_DEFINITION;
         }
-        // 5. The proposal is recent. The candidate's operator may have been told that an older one failed.
+        // 5. The proposal is recent. If it is old, the candidate may already have told its operator that the failover
+        // failed.
         if (!unversioned && !liveness.isFresh(proposal.heard())) {
             return Vote.STALE;
         }
@@ -114,7 +118,10 @@ public final class ElectionMachine {
         return context.operation().stage(Candidacy.class).orElseThrow().ballot().claim();
     }
 
-    /** Stores a granted claim and answers with the highest known claim. The answer leaves after the event is stored. */
+    /**
+     * Stores a granted claim and answers with the highest known claim. The answer is sent only after the event is
+     * stored.
+     */
     public void answer(GroupMessage.Propose proposal, Vote vote) {
         long version = proposal.definitionVersion();
         if (vote != Vote.ABSTAINING && version > context.journal().version()) {

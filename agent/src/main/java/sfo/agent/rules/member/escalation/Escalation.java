@@ -24,7 +24,7 @@ import sfo.protocol.model.Fault;
 import sfo.protocol.model.Health;
 import sfo.protocol.plan.Step;
 
-/** Starts every repair and handover that a fault of the claim's owner calls for, and reports the owner's health. */
+/** Starts a repair or a handover when the claim's owner has a fault, and reports the owner's health. */
 public final class Escalation {
     private final DecisionContext context;
     private final HealthMachine health;
@@ -66,8 +66,8 @@ public final class Escalation {
     }
 
     /**
-     * Applies missing servers and interfaces again. That stops nothing, so it has no limit on attempts. The probes go on
-     * meanwhile, so that a restart that hangs on failed storage does not delay the {@link Ladder}.
+     * Restarts missing servers and interfaces. Attempts are unlimited, because this never stops a running resource. The
+     * health probes continue meanwhile, so a restart that hangs on failed storage does not delay the {@link Ladder}.
      */
     public void onInspected(Input.ResourcesProbed result) {
         List<Step> due = health.onInspected(result);

@@ -37,11 +37,11 @@ import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
 /**
- * Decides when a failover starts without an operator (ADR 0009). It is the request of {@code sfo failover} with no
- * options, so it needs the same proof, lease, fencing and votes.
+ * Decides when a failover starts without an operator (ADR 0009). It submits the same request as {@code sfo failover}
+ * with no options, so it needs the same proof, lease, fencing and votes.
  */
 public final class AutomaticFailover {
-    /** The operator in the history. No Unix user has this name. */
+    /** The user name that the history shows for an automatic failover. No Unix user has this name. */
     public static final String OPERATOR = "automatic failover";
 
     /** The minimum silence of the active appliance. It must exceed the heartbeat interval. */
@@ -102,8 +102,8 @@ public final class AutomaticFailover {
             return Optional.empty();
         }
         int rank = successors(active).indexOf(context.self());
-        // After a site-wide power failure, this agent has never heard from the active appliance. Under the replica
-        // vote, the silence then counts from when this agent became idle.
+        // After a site-wide power failure, this agent may not have heard from the active appliance since starting. If
+        // the group uses the replica vote, measure the silence from when this agent became idle.
         boolean down = liveness.state(active) == PeerState.DOWN;
         Optional<Long> lastNewsAt = (down
                         ? liveness.lastNewsAt(active)
@@ -135,8 +135,9 @@ public final class AutomaticFailover {
     }
 
     /**
-     * Whether the active appliance's agent has been gone long enough for a failover. Always false for mirrored volumes
-     * under the timing rule, which cannot prove a replica up to date while its primary's host still runs.
+     * Whether the active appliance's agent has been gone long enough for a failover. Always false if the group has
+     * mirrored volumes and does not use the replica vote. Timing alone cannot prove that a replica is up to date while
+     * the primary's host still runs.
      */
     private boolean hasLostAgent() {
         return (isDecidedByVote() || context.definition().mirroredVolumes().isEmpty()) && lease.hasExpired(AGENT_GRACE);
@@ -145,7 +146,7 @@ public final class AutomaticFailover {
     /**
      * Whether this appliance may hand the group over by itself.
      *
-     * @param staysBehind whether the fault cannot follow the group
+     * @param staysBehind true if the fault is local to this appliance
      */
     public boolean mayHandOver(boolean staysBehind) {
         return isEnabled(context.definition(), context.self())
@@ -245,9 +246,9 @@ public final class AutomaticFailover {
     }
 
     /**
-     * Why the failover has taken too long to be lossless. An appliance that is cut off from all voters may still serve
-     * clients, until it is fenced or its lease expires. Under the timing rule, the replica has every acknowledged write
-     * only if that happened during the primary's write hold (I4).
+     * Refuses an automatic failover that has taken so long that it could lose writes. An appliance that is cut off from
+     * all voters may serve clients until it is fenced or its lease expires. Without the replica vote, the replica has
+     * every acknowledged write only if the primary was still holding writes back when it stopped serving (I4).
      */
     Optional<Reason> tooLate(Assessment assessment) {
         if (!isRunning() || isDecidedByVote()) {
@@ -286,7 +287,10 @@ public final class AutomaticFailover {
         return Optional.empty();
     }
 
-    /** Records the attempt with the claim, so that an attempt which a crash interrupts is not repeated. */
+    /**
+     * Suspends automatic failover when the claim is stored, so that the attempt is not repeated if a crash interrupts
+     * it. A successful attempt lifts the suspension.
+     */
     void onClaiming() {
         if (isRunning()) {
             stop("an automatic failover did not complete");
@@ -294,8 +298,8 @@ public final class AutomaticFailover {
     }
 
     /**
-     * Suspends automatic failover after a failed attempt, unless the attempt fenced nothing and was refused only
-     * because the peer might be alive.
+     * Suspends automatic failover after a failed attempt. An attempt does not count as failed if it ended as BUSY. Nor
+     * does a refusal before fencing that gives no reason, or gives any reason in {@code DOUBTS}.
      */
     public void onFinishing(Answer answer) {
         if (!isRunning() || answer.exit() == ExitCode.DONE) {
@@ -325,7 +329,9 @@ public final class AutomaticFailover {
         count();
     }
 
-    /** @param why empty to clear an earlier stop */
+    /**
+     * @param why the reason for suspending automatic failover; empty to lift the suspension
+     */
     private void stop(String why) {
         context.definition()
                 .autoFailover()

@@ -149,7 +149,8 @@ public final class FailoverMachine {
 
     private void assess(String from, List<EvidenceView> evidence) {
         preflight.assess(operation.get().requestId(), operation.get().request(), from, evidence);
-        // Do not inspect ahead before fencing, because the results would be out of date afterwards.
+        // Do not prepare the saga early if the peer must be fenced, because fencing would make the saga's inspection
+        // results stale.
         if (!options().dryRun() && !mustFence(from)) {
             Claim next = claims.next();
             Duration delay = liveness.state(from) == PeerState.DOWN ? Duration.ZERO : PREPARE_DELAY;
@@ -216,8 +217,8 @@ public final class FailoverMachine {
     }
 
     /**
-     * Adds the finding that votes are missing, unless the failover would otherwise proceed. In that case the voters are
-     * asked anyway, because a missing voter may be starting just now.
+     * Adds a finding about missing votes to a dry run or a refusal. A failover that can otherwise proceed asks the
+     * voters anyway, because a missing voter may be starting just now.
      */
     private List<Reason> withMissingVotes(Assessment assessment, List<Reason> found) {
         boolean proceeds = !options().dryRun()
@@ -233,7 +234,7 @@ public final class FailoverMachine {
         operation.finish(Answer.refused(refusal.text(), preflight.advised(assessment, refusal.reasons())));
     }
 
-    /** The findings, without those that fencing is about to remove. */
+    /** The pre-flight findings, except for problems that fencing will resolve. */
     private List<Reason> objections(Assessment assessment) {
         List<Reason> found = preflight.findings(assessment, !isPoweredOff(), isOverridden());
         if (mustFence(assessment.from())) {
@@ -308,8 +309,8 @@ public final class FailoverMachine {
     }
 
     /**
-     * Whether the lease can replace fencing. It cannot under an override, which asks no voter and so cannot tell
-     * whether one still renews the lease.
+     * Whether the lease can replace fencing. It cannot with {@code --override}: no voter is asked, so a voter might
+     * still be renewing the lease.
      */
     private boolean leaseSuffices(Assessment assessment) {
         return !options().fence() && !isOverridden() && preflight.leaseReplacesFence(assessment);

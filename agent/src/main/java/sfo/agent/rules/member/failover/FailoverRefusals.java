@@ -15,7 +15,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
-/** The answers with which a failover ends after its assessment and before its saga. */
+/** Builds the refusals for a failover that has been assessed but has not started its saga. */
 final class FailoverRefusals {
     private FailoverRefusals() {}
 
@@ -73,7 +73,9 @@ final class FailoverRefusals {
                 Stream.concat(Stream.of(failed), againstLease.stream()).toList());
     }
 
-    /** @param verb what the counted voters are or did */
+    /**
+     * @param verb the words that follow the number of voters in the message, such as "are available"
+     */
     static Answer noMajority(Assessment assessment, int count, String verb, List<String> refusals) {
         return because(
                 assessment,

@@ -15,15 +15,16 @@ public sealed interface FailoverState extends Stage {
     /**
      * Every other check has passed, and the fence device is powering the failed appliance off.
      *
-     * @param unfenced the takeover that proceeds if the lease has to replace the device
-     * @param since by the monotonic clock
+     * @param unfenced the takeover to use if fencing fails and the failover relies on the lease instead
+     * @param since when fencing began, by the monotonic clock
      */
     record Fencing(Takeover unfenced, long since) implements FailoverState {}
 
     /**
-     * The checks run again. If the appliance still responds, the device has powered off a different machine.
+     * The pre-flight checks run again after fencing. If the appliance still responds, the device has powered off a
+     * different machine.
      *
-     * @param off whether the device confirmed the power-off; if not, the operator has overridden that
+     * @param off whether the device confirmed the power-off; if not, the operator has chosen to continue anyway
      */
     record Reassessing(boolean off) implements FailoverState {}
 
@@ -31,9 +32,9 @@ public sealed interface FailoverState extends Stage {
     record AwaitingLease(Takeover takeover) implements FailoverState {}
 
     /**
-     * A majority of the voters must grant the claim.
+     * Waiting for a majority of the voters to grant the claim.
      *
-     * @param earliestTimeout by the monotonic clock
+     * @param earliestTimeout the earliest time at which the vote can time out, by the monotonic clock
      */
     record Voting(Takeover takeover, Ballot ballot, long earliestTimeout) implements FailoverState, Candidacy {}
 

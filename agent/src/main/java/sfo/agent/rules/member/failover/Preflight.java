@@ -145,7 +145,8 @@ public final class Preflight {
                 liveness.servedMirrors(from),
                 liveness.provedDownAt(from),
                 giver.hasJustHandedTo(from),
-                // A check predicts a failover, so it probes an active appliance that has fallen silent.
+                // sfo check must predict what a failover would do, so it also probes the active appliance if its
+                // heartbeats have stopped.
                 request instanceof OperatorRequest.Failover
                         || (!context.ownsClaim() && liveness.heartbeat(from).isEmpty()),
                 evidence));
@@ -164,10 +165,10 @@ public final class Preflight {
     }
 
     /**
-     * The assessment's findings, with those that depend on the heartbeats.
+     * The assessment's findings, plus those that depend on the heartbeats.
      *
      * @param needsLease false if the failed appliance is powered off first
-     * @param overridden whether no votes will be asked for
+     * @param overridden true if the operator has overridden the vote
      */
     List<Reason> findings(Assessment assessment, boolean needsLease, boolean overridden) {
         String from = assessment.from();
@@ -203,7 +204,7 @@ public final class Preflight {
                 .toList();
     }
 
-    /** The findings that fencing removes and the group's lease does not. Empty without a lease. */
+    /** The findings that fencing would resolve but waiting for the lease would not. Empty if the group has no lease. */
     List<Reason> againstLease(Assessment assessment) {
         return LeaseRules.binds(assessment.group()) ? FenceRules.doubts(findings(assessment, true, false)) : List.of();
     }
@@ -232,12 +233,12 @@ public final class Preflight {
                 .toList();
     }
 
-    /** The evidence for up-to-date local replicas that the voters are asked to confirm. */
+    /** The kind of evidence that the local replicas are up to date. The voters are asked to confirm it. */
     Basis basis(GroupDefinition group) {
         return VoteRules.decides(group, context.journal().replicas()) ? Basis.RECORD : Basis.TIMING;
     }
 
-    /** Whether the record that is stored here contradicts a failover without loss. */
+    /** Whether the locally stored replica record shows that a failover to this appliance could lose writes. */
     boolean isOutdated(GroupDefinition group) {
         return !VoteRules.vouches(context.journal().replicas(), context.self(), basis(group));
     }
@@ -270,13 +271,14 @@ public final class Preflight {
         return byTiming(assessment);
     }
 
-    /** Adds what the heartbeats and the clocks show (ADR 0006). */
+    /** Adds a finding if the heartbeats or the clocks suggest that the replicas may be behind (ADR 0006). */
     private List<Reason> byTiming(Assessment assessment) {
         String from = assessment.from();
         List<Reason> found = new ArrayList<>(assessment.reasons());
         boolean missedHeartbeat =
                 !liveness.lastNewsAt(from).equals(liveness.lastResponse(from).map(PeerResponse::nanos));
-        // A ceded claim counts too, because the appliance that received it serves without a mirror.
+        // Also run this check for a ceded claim, because the appliance that received that claim serves without a
+        // mirror.
         if ((missedHeartbeat || context.claim().isCeded()) && !ReasonCode.MIRROR_BEHIND.isIn(found)) {
             ReplicaRules.superseded(assessment.group(), context.claim(), replicas.states())
                     .ifPresent(found::add);

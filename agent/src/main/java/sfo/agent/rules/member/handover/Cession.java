@@ -21,8 +21,9 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
- * Hands a group over without a permit or a mirror, so that it needs nothing from this appliance's volumes (ADR 0012).
- * The owner releases the group and stores a claim that names the standby, which then resumes under it (I7).
+ * Hands a group over when the owner's storage has failed. A cession uses no permit and no mirror, so it needs nothing
+ * from the owner's volumes (ADR 0012). The owner releases the group and stores a claim that names the standby. The
+ * standby then resumes the group under that claim (I7).
  */
 public final class Cession {
     private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(20);

@@ -44,7 +44,7 @@ public sealed interface GiverState {
         }
     }
 
-    /** The one attempt to power off a silent receiver. */
+    /** The state of fencing an unresponsive receiver. Fencing is attempted only once. */
     enum Fence {
         NONE,
         RUNNING,

@@ -36,7 +36,7 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.peer.GroupMessage.Propose.Basis;
 
-/** The giver's side of the permit protocol. */
+/** The handover protocol on the giver, the appliance that releases the group and grants the permit. */
 public final class HandoverGiver {
     private static final Duration ANSWER_TIMEOUT = CurrentOperation.PEER_TIMEOUT;
     private static final Duration OPEN_TARGETS_TIMEOUT = Duration.ofSeconds(20);
@@ -103,7 +103,10 @@ public final class HandoverGiver {
         TICK.accept(this, state);
     }
 
-    /** Ends a handover whose outcome the heartbeats have settled, although the receiver's report was lost. */
+    /**
+     * Ends the handover if the heartbeats show its outcome. This covers the case in which the receiver's report was
+     * lost.
+     */
     private void endIfSettled() {
         if (!(state instanceof GiverState.Expired expired)) {
             return;
@@ -114,8 +117,8 @@ public final class HandoverGiver {
                 && liveness.heartbeat(known.appliance())
                         .filter(beat -> beat.serving() && beat.claim().equals(known))
                         .isPresent();
-        // A receiver that never served would have returned the claim, so a receiver that keeps the claim may have
-        // served. Commit the handover, because the receiver cannot resume while the handover is open.
+        // A receiver that never served returns the claim. If it has kept the claim, it may have served, so commit the
+        // handover. The receiver cannot resume the group until the handover has ended.
         boolean kept = liveness.heartbeat(receiver)
                 .filter(beat -> liveness.canVote(receiver)
                         && beat.standingBy()
@@ -130,7 +133,7 @@ public final class HandoverGiver {
 
     // --- Handlers for the Idle state
 
-    /** The saga has released every resource, or was restarted after that. */
+    /** Called when the saga has released every resource, and again if the saga is restarted after that point. */
     public void onReleased(Input.SagaWantsHandOver released) {
         if (state.open().isPresent()) {
             return;
@@ -149,8 +152,8 @@ public final class HandoverGiver {
         }
         Optional<SagaEvent.Permitted> stored = released.state().permitted();
         if (stored.isPresent()) {
-            // The permit is not extended, because a voter may have agreed to revoke it before the restart. It is also
-            // unknown how long the receiver ran in the meantime.
+            // Treat a permit from before the restart as expired, because a voter may already have agreed to revoke it.
+            // Also assume that writes may be missing here, because it is unknown how long the receiver has run.
             state = new GiverState.Expired(
                     new Offer(
                             released.saga(), stored.get().claim(), stored.get().targets(), "", movedBy),
@@ -239,15 +242,18 @@ public final class HandoverGiver {
         send(offer);
     }
 
-    /** The time by which the receiver has stopped passing traffic, unless a voter has confirmed it. */
+    /**
+     * The time by which the receiver must have stopped passing traffic, unless a voter has confirmed the receiver's
+     * claim.
+     */
     private long expiry(Duration validity) {
         return context.deadline(
                 validity.plus(Timings.PERMIT_WAIT.minus(Timings.PERMIT)).plus(lease.expiryWait()));
     }
 
     /**
-     * Sends the permit, and is repeated until the outcome is known. The receiver ignores a duplicate and refuses a late
-     * copy.
+     * Sends the permit. Called repeatedly until the handover's outcome is known. The receiver ignores a duplicate and
+     * refuses a late copy.
      */
     private void send(Offer offer) {
         context.send(
@@ -340,7 +346,10 @@ public final class HandoverGiver {
         }
     }
 
-    /** Whether the receiver holds writes until a majority has outdated this appliance's replicas (ADR 0011). */
+    /**
+     * Whether the receiver, if it loses its mirror, holds writes back until a majority has recorded this appliance's
+     * replicas as outdated (ADR 0011).
+     */
     private boolean holdsWrites(Offer offer) {
         ReplicaRecord record = context.journal().replicas();
         return record.claim().equals(context.claim()) && record.names(offer.receiver());
@@ -371,9 +380,9 @@ public final class HandoverGiver {
     }
 
     /**
-     * Whether the receiver's silence is enough to take the group back. The receiver may only be partitioned, so a group
-     * with a lease or a fence device requires that one of them has stopped it. Under the timing rule, it may have
-     * acknowledged writes alone after its mirror ended, even if it is dead now (I4).
+     * Whether the receiver's silence is enough to take the group back. The receiver might only be partitioned, so if
+     * the group has a lease or a fence device, either must have stopped the receiver. Without the replica vote, the
+     * mirror must also be intact, because the receiver could have acknowledged unmirrored writes before it died (I4).
      */
     private boolean silenceSuffices(GiverState.Expired expired) {
         GroupDefinition group = context.definition();
@@ -403,7 +412,7 @@ public final class HandoverGiver {
 
     /**
      * Counts a vote to revoke the permit. Revoking needs as many votes as a claim, because a third voter may be
-     * confirming the receiver (I1).
+     * confirming the receiver's claim (I1).
      */
     private void count(GiverState.Expired expired, String voter) {
         GiverState.Expired counted = expired.withVote(voter);
@@ -484,7 +493,10 @@ public final class HandoverGiver {
         return state.open().filter(offer -> offer.claim().equals(claim)).isPresent();
     }
 
-    /** The saga has stored the outcome. Stores the receiver's claim, or one above it that takes the group back. */
+    /**
+     * Called after the saga has stored the handover's outcome. On success, stores the receiver's claim. On failure,
+     * stores a higher claim that takes the group back.
+     */
     public void storeOutcome(SagaState saga, boolean opened) {
         Claim offer = saga.permitted().map(SagaEvent.Permitted::claim).orElseGet(claims::next);
         if (opened) {

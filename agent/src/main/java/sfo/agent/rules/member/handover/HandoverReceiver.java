@@ -20,11 +20,11 @@ import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 
-/** The receiver's side of the permit protocol. */
+/** The handover protocol on the receiver, the appliance that requests the permit and starts the group. */
 public final class HandoverReceiver {
     /**
-     * The usual time until the giver has closed the address. If it takes longer, the duplicate-address check is
-     * repeated.
+     * How long the giver usually needs to take the failover address down. If it takes longer, the duplicate-address
+     * check is repeated.
      */
     private static final Duration GIVER_CLOSES = Duration.ofMillis(100);
 
@@ -47,7 +47,9 @@ public final class HandoverReceiver {
         return memory;
     }
 
-    /** The giver has begun to release the group. The offer follows when it has finished. */
+    /**
+     * Prepares the saga as soon as the giver begins to release the group. The giver's offer arrives after the release.
+     */
     public void onAnnounced(String giver) {
         if (context.servesNothing() && !context.isWitness()) {
             Claim next = claims.next();
@@ -78,7 +80,7 @@ public final class HandoverReceiver {
         context.send(giver, new GroupMessage.AskPermit(context.self(), context.group(), claim, request.nonce()));
     }
 
-    /** Returns the saga that starts the group, if this permit opened one. */
+    /** Handles a permit. If that opens a saga to start the group, returns the saga's name. */
     public Optional<String> onPermit(GroupMessage.Permit permit) {
         Optional<Long> validUntil = memory.request()
                 .filter(request -> request.nonce().equals(permit.nonce())
@@ -129,7 +131,7 @@ public final class HandoverReceiver {
                 && context.journal().openOperation().isPresent();
     }
 
-    /** Asks for an extension while the saga is still starting the group. */
+    /** Asks the giver to extend the permit while the saga is still starting the group. */
     public void onTick() {
         memory.request()
                 .filter(last -> isStartingUnder(last.claim())
@@ -138,8 +140,8 @@ public final class HandoverReceiver {
     }
 
     /**
-     * Refuses permanently: the request is forgotten, so that no later copy of the permit is accepted. A permit that was
-     * accepted gets no answer here, because only its outcome may be reported.
+     * Refuses the permit and forgets the request for it, so that a later copy of the permit is refused too. Does
+     * nothing if the permit was already accepted, because the giver must then be told only how the handover ended.
      */
     private void refuse(String giver, Claim claim, String why) {
         int order = context.claim().compareTo(claim);

@@ -6,7 +6,9 @@ import sfo.protocol.model.MirrorState;
 
 /** The states of an undo or move while the giver still serves the group. */
 public sealed interface PreparationState extends Stage {
-    /** Checks for busy mounts first, because one would otherwise fail the move after clients were interrupted. */
+    /**
+     * Checks for busy mounts first, because a busy mount would otherwise fail the move after clients were interrupted.
+     */
     record InspectingMounts() implements PreparationState {}
 
     /**

@@ -6,12 +6,14 @@ import sfo.protocol.model.Claim;
 /**
  * The receiver's state.
  *
- * @param request the last request for a permit; a permit that does not answer it is refused
+ * @param request the last request for a permit; only a permit that answers this request is accepted
  * @param giver the appliance that granted the last permit
  */
 public record ReceiverMemory(Optional<Request> request, Optional<String> giver) {
     public static final ReceiverMemory EMPTY = new ReceiverMemory(Optional.empty(), Optional.empty());
 
-    /** @param sentAt by the monotonic clock; the permit's validity starts here */
+    /**
+     * @param sentAt when the request was sent, by the monotonic clock; the permit's validity counts from this time
+     */
     public record Request(String giver, Claim claim, String nonce, long sentAt) {}
 }

@@ -39,7 +39,10 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Step;
 
-/** Asks for probes and inspections, remembers their results, and tells the other machines whether a standby is healthier. */
+/**
+ * Asks for probes and inspections, remembers their results, and tells the other state machines whether a standby is
+ * healthier.
+ */
 public final class HealthMachine {
     private final DecisionContext context;
     private final LivenessMachine liveness;
@@ -117,7 +120,8 @@ public final class HealthMachine {
         HealthMemory before = current();
         Map<String, Long> seenAt = new HashMap<>();
         for (Fault fault : checked.faults()) {
-            // If the standby's link is down too, restart the grace period. Its link must be up for the whole period.
+            // If the standby's link is down too, restart the grace period. A handover starts only after the standby's
+            // link has been up for the whole period.
             boolean shared =
                     fault.kind() == Fault.Kind.LINK && destination().stream().anyMatch(this::isSick);
             long now = context.now().nanos();
@@ -214,7 +218,8 @@ public final class HealthMachine {
             return List.of();
         }
         Inspection last = inspection();
-        // Start no repair from a result that arrives during a repair, because it may describe the earlier state.
+        // Ignore a result that arrives during a repair when choosing what to repair, because it may describe the state
+        // before that repair.
         List<Step> due =
                 mayInspect() && !last.reapplying() ? RepairRules.toMend(result.missing(), last.missing()) : List.of();
         // During a repair, the status keeps the reason why the previous repair failed.
@@ -288,8 +293,9 @@ public final class HealthMachine {
     }
 
     /**
-     * Whether the fault needs an ordinary move. Only a move delivers the last writes of an asynchronous mirror, and a
-     * disk with media errors may still be able to send them.
+     * Whether the volume must send its last writes in an ordinary move, instead of being treated as failed. This
+     * applies to an asynchronous mirror with media errors: its replica lags, and the disk may still be able to supply
+     * the missing writes.
      */
     private boolean mustDrain(Fault fault) {
         return fault.kind() == Fault.Kind.MEDIA
@@ -312,7 +318,7 @@ public final class HealthMachine {
                 >= context.definition().mirroredVolumes().size();
     }
 
-    /** The member that could receive the group now, without loss, and reports no fault of its own. */
+    /** The member that reports no fault and could receive the group now without losing writes, if any. */
     public Optional<String> healthier() {
         return destination().filter(to -> !isSick(to) && objections(to).isEmpty());
     }

@@ -8,13 +8,14 @@ import sfo.agent.rules.health.Ladder;
 import sfo.protocol.model.Fault;
 
 /**
- * Times are by the monotonic clock.
+ * The in-memory state of the health checks. Times are by the monotonic clock.
  *
  * @param term the serving saga that the results are about; empty while nothing is served
- * @param faults empty before the first result of this term
- * @param seenAt by resource, when its fault was first reported
+ * @param faults the faults found; empty until the first probe result for {@code term}
+ * @param seenAt when each resource's fault was first reported
  * @param repairs the recent repairs, oldest first
- * @param unservedSince since when this appliance has owned the claim without serving the group, whatever the term
+ * @param unservedSince when this appliance began to own the claim without serving the group; kept when {@code term}
+ *     changes
  * @param inspectAt the earliest time of the next inspection
  */
 public record HealthMemory(

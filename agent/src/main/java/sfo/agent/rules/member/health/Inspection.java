@@ -10,7 +10,7 @@ import sfo.protocol.plan.Step;
  * @param term the serving saga that the result is about
  * @param missing the steps whose resources were not in place
  * @param problems what the status reports
- * @param reapplying whether a repair was requested since, and has not been answered
+ * @param reapplying whether a repair was requested after this inspection and is still running
  */
 public record Inspection(Optional<String> term, List<Step> missing, List<String> problems, boolean reapplying) {
     static final Inspection NONE = new Inspection(Optional.empty(), List.of(), List.of(), false);

@@ -18,14 +18,15 @@ import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
- * The extended leases with which an active appliance serves while its agent restarts (ADR 0007). Four rules keep I1:
+ * Tracks lease extensions, which let the active appliance keep serving while its agent restarts (ADR 0007). Four rules
+ * ensure that only one appliance is active (I1):
  *
  * <ol>
- *   <li>The owner stores an extension before it announces it, and counts its time from then.
- *   <li>A voter stores it before it consents, and counts from that later moment, or from its own next boot.
- *   <li>A voter that has stored it helps no other appliance to serve.
- *   <li>It ends early only when its appliance has replaced it in the kernel, serves nothing or was powered off. That
- *       report names the extension, so a delayed one cannot end a later extension.
+ *   <li>The owner stores an extension before announcing it, and counts its duration from that moment.
+ *   <li>A voter stores the extension before consenting, and counts from that later moment, or from its own next boot.
+ *   <li>While a stored extension is running, the voter neither votes for nor confirms any other appliance.
+ *   <li>An extension ends early only if its owner has replaced it in the kernel, serves nothing or was powered off.
+ *       A report of an early end identifies the extension, so a delayed report cannot end a later extension.
  * </ol>
  */
 public final class Extensions {
@@ -63,8 +64,8 @@ public final class Extensions {
     }
 
     /**
-     * Stores the extensions if they have changed. Skipped while the journal is unwritable, except on a voter that is
-     * catching up, which may have consented already.
+     * Stores the extensions if they have changed. Does nothing while the journal is unwritable, unless this voter is
+     * abstaining. An abstaining voter may have consented to an extension before it lost its journal.
      */
     private void store(Stream<Stored> running) {
         List<Stored> next = running.toList();
@@ -134,7 +135,7 @@ public final class Extensions {
     /**
      * When this agent's extension expires; empty until it is granted.
      *
-     * @param unbound whether no voter relies on the lease
+     * @param unbound true if no voter relies on the lease, so that the extension needs no consent
      */
     Optional<Long> grantedUntil(boolean unbound) {
         return requested()
@@ -144,7 +145,7 @@ public final class Extensions {
 
     /**
      * Whether the requested extension may still be granted. A voter of an older release acknowledges the heartbeat
-     * without consenting, and is then no longer waited for.
+     * without consenting, so this appliance stops waiting for that voter.
      */
     boolean isPending(boolean unbound) {
         return !memory.written()

@@ -22,12 +22,15 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Timings;
 
 /**
- * Implements the lease for both the active appliance and the voters. An appliance is bound if only a majority can renew
- * its lease. It stores that state before announcing it, and no other appliance relies on the lease until it has
- * received the announcement (I1).
+ * Implements the lease for both the active appliance and the voters. An appliance is called bound when it needs a
+ * majority of the voters to renew its lease. The appliance stores that state before announcing it, and no other
+ * appliance relies on the lease until it has received the announcement (I1).
  */
 public final class LeaseMachine {
-    /** Several voters confirm each heartbeat. A renewal must extend the lease by at least this much. */
+    /**
+     * A renewal is skipped unless it extends the lease by more than this much. Several voters confirm each heartbeat,
+     * and each confirmation could otherwise cause a renewal.
+     */
     private static final Duration LEAST_EXTENSION = Duration.ofMillis(400);
 
     private final DecisionContext context;
@@ -111,7 +114,7 @@ public final class LeaseMachine {
         return extensions.isPending(state() == LeaseState.UNBOUND);
     }
 
-    /** Whether no client can reach this appliance, which owns the claim. */
+    /** Whether this appliance owns the claim but is cut off from clients, because its lease has expired. */
     public boolean isIsolated() {
         return state() == LeaseState.EXPIRED && !extensions.mayBeInEffect();
     }
@@ -178,10 +181,7 @@ public final class LeaseMachine {
                 liveness.heartbeats());
     }
 
-    /**
-     * An appliance that receives a handover permit is bound from the start, because the issuer may revoke an expired
-     * permit.
-     */
+    /** Binds the receiver of a handover permit to the lease at once, because the giver may revoke an expired permit. */
     public void onPermit(long until) {
         bind();
         permitUntil(until);
@@ -306,8 +306,8 @@ public final class LeaseMachine {
 
     /**
      * Whether the owner's lease expired at least {@code longer} ago, as far as this appliance can tell. The voters
-     * confirm that when they grant a claim. Expiry is not enough for a DRBD primary without a write hold, which must be
-     * down.
+     * confirm that when they grant a claim. Always false if a DRBD primary does not hold writes back, because a
+     * failover then requires that primary to be down.
      */
     public boolean hasExpired(Duration longer) {
         String owner = context.claim().appliance();

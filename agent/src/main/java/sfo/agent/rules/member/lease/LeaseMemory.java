@@ -5,9 +5,9 @@ import java.util.Map;
 /**
  * All times are by the monotonic clock.
  *
- * @param activeHeardAt by appliance, when it last reported owning the claim; the wait for its lease starts then
- * @param passUntil until when the interfaces pass traffic here
- * @param permitUntil until when a handover permit lets this appliance renew the lease alone
+ * @param activeHeardAt when each appliance last reported owning the claim; the wait for its lease starts then
+ * @param passUntil when the local interfaces stop passing traffic
+ * @param permitUntil when the handover permit expires; until then, this appliance may renew the lease alone
  */
 public record LeaseMemory(Map<String, Long> activeHeardAt, long passUntil, long permitUntil) {
     /**

@@ -22,7 +22,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage.Beat;
 
-/** Moves each peer between the {@link PeerState}s, and tells the other machines how recent its messages are. */
+/** Tracks each peer's {@link PeerState}, and tells the other state machines how recent the peer's messages are. */
 public final class LivenessMachine {
     /**
      * The silence after which the active appliance is probed. It is only one missed heartbeat, because a replica counts
@@ -84,7 +84,10 @@ public final class LivenessMachine {
         });
     }
 
-    /** A mark that is newer than any known here shows that the peer was alive a few seconds ago. */
+    /**
+     * Handles a peer's heartbeat identifier (its mark) that another voter has relayed. If the mark is newer than the
+     * last one known here, the peer was alive a few seconds ago.
+     */
     private void onRelayedMark(String peer, String mark) {
         String known = memory.marks().get(peer);
         if (known == null) {
@@ -101,8 +104,8 @@ public final class LivenessMachine {
     }
 
     /**
-     * Whether {@code mark} is the later one. Marks from one run of an agent share a prefix and end with an increasing
-     * number.
+     * Whether {@code mark} is later than {@code than}. Marks from one run of an agent share a prefix and end with an
+     * increasing number.
      */
     private static boolean isLater(String mark, String than) {
         return !mark.startsWith(run(than))
@@ -173,8 +176,8 @@ public final class LivenessMachine {
     }
 
     /**
-     * Whether to probe this peer when it falls silent. Only the claim's owner is probed, and not by a witness: the
-     * proof serves to show that a local replica is up to date.
+     * Whether to probe this peer when it falls silent. Only the claim's owner is probed, because proving it down shows
+     * that the local replicas are up to date. A witness has no replicas, so it does not probe.
      */
     private boolean isWatched(String peer) {
         return context.exists()
@@ -183,7 +186,10 @@ public final class LivenessMachine {
                 && context.otherVoters().contains(peer);
     }
 
-    /** @param comparable whether the probe's time can be compared with the replicas' loss times */
+    /**
+     * @param comparable whether the probe's time can be compared with the times at which the replicas lost their
+     *     primary
+     */
     public void onProbed(Input.Probed probe, boolean comparable) {
         String peer = probe.appliance();
         boolean proves = switch (state(peer)) {
@@ -272,7 +278,9 @@ public final class LivenessMachine {
         return heartbeat(peer).filter(beat -> isFresh(beat) && !beat.abstains()).isPresent();
     }
 
-    /** The mark of a heartbeat that is sent now. */
+    /**
+     * The mark that identifies a heartbeat sent now: the ID of this run of the agent, followed by the monotonic time.
+     */
     public String newMark() {
         return context.me().incarnation() + context.now().nanos();
     }
@@ -288,7 +296,7 @@ public final class LivenessMachine {
                 .isPresent();
     }
 
-    /** Whether the heartbeat's sender had received one that this appliance sent at that time or later. */
+    /** Whether {@code beat} acknowledges a heartbeat that this appliance sent at {@code nanos} or later. */
     public boolean acknowledges(Beat beat, long nanos) {
         return sentAt(quotedMark(beat)).filter(at -> at - nanos >= 0).isPresent();
     }

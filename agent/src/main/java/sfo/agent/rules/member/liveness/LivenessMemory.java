@@ -9,14 +9,14 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
- * What this agent has heard from its peers. All maps are by appliance.
+ * What this agent has heard from its peers. All maps are keyed by appliance name.
  *
  * @param heartbeats the last heartbeat of each peer that is responding
- * @param marks the mark of its last known heartbeat, received here or reported by another voter
- * @param responses its last message in this group
- * @param relayed when it was last alive according to another voter
- * @param connections its client connections when it last served, for a successor to reset
- * @param servedMirrors its mirror states when it last served
+ * @param marks the mark of each peer's last known heartbeat, received here or reported by another voter
+ * @param responses each peer's last message in this group
+ * @param relayed when each peer was last alive according to another voter
+ * @param connections each appliance's client connections when it last served, for a successor to reset
+ * @param servedMirrors each peer's mirror states when it last served
  */
 public record LivenessMemory(
         Map<String, Beat> heartbeats,

@@ -12,7 +12,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.ReplicaRecord;
 
 /**
- * This appliance's role in a group, as its member has stored it.
+ * This appliance's role in a group, according to the local journal.
  *
  * @param active whether it serves the group under {@code claim}, and no saga is releasing it
  * @param unmirrored the volumes whose mirror an operator has disabled

@@ -67,11 +67,12 @@ public final class LocalReplicas {
     }
 
     /**
-     * Whether a proof that the active appliance is down can be used. Under the replica vote, its time does not matter.
+     * Whether a proof that the active appliance is down can be used. Under the replica vote, the time of the proof does
+     * not matter.
      */
     public boolean isProofUsable(Instant probedAt) {
-        // Under the timing rule, the proof is unusable during our own shutdown, because the primary then continues
-        // standalone without a pause.
+        // Without the replica vote, the proof is unusable while this appliance shuts down, because the primary then
+        // continues standalone without holding writes back.
         return context.journal().replicas().enforced()
                 || (areLossTimesTrustworthy(probedAt) && !context.now().isShuttingDown());
     }
@@ -104,7 +105,10 @@ public final class LocalReplicas {
         }
     }
 
-    /** Stops each pending mirror once all other members have acknowledged the announcement, or after a timeout. */
+    /**
+     * Stops each mirror that is waiting to be disabled, once all other members have acknowledged a heartbeat that
+     * announced the stop, or after a timeout.
+     */
     public void stopAnnounced() {
         List<ReplicaMemory.Stopping> waiting = new ArrayList<>();
         for (ReplicaMemory.Stopping stopping : memory.stopping()) {
@@ -124,7 +128,7 @@ public final class LocalReplicas {
     }
 
     /**
-     * The states for a heartbeat, in which a mirror that is about to stop is already standalone.
+     * The mirror states to send in a heartbeat. A mirror that is about to stop is already reported as standalone.
      *
      * @param stoppingAll whether every mirror is about to stop, because the standby changes
      */

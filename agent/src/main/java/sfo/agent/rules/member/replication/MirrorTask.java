@@ -10,7 +10,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
 
-/** Work on one local mirror. A task whose condition depends on the mirror's current state reads that state first. */
+/** A task on one local mirror. If the task applies only in certain mirror states, it reads the current state first. */
 public sealed interface MirrorTask {
     Volume volume();
 
@@ -76,7 +76,7 @@ public sealed interface MirrorTask {
         }
     }
 
-    /** Ends the primary's link to a former standby, or one that must be made again. */
+    /** Ends a link of the primary, either because it leads to a former standby or because it must be re-established. */
     record Drop(Volume volume, String link) implements MirrorTask {
         public boolean appliesTo(MirrorState state) {
             return state.link().equals(link) && state.sync() != Sync.SOLO;

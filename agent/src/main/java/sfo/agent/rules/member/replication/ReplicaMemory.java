@@ -14,6 +14,8 @@ import sfo.protocol.model.MirrorState;
 public record ReplicaMemory(List<MirrorState> states, LossTimes lossTimes, List<Stopping> stopping) {
     public static final ReplicaMemory EMPTY = new ReplicaMemory(List.of(), LossTimes.NONE, List.of());
 
-    /** @param since by the monotonic clock */
+    /**
+     * @param since when the stop was first announced, by the monotonic clock
+     */
     public record Stopping(MemberEffect.SetMirroring effect, long since) {}
 }

@@ -26,12 +26,16 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
- * Keeps the voters' records of the replicas (ADR 0011). Heartbeats carry each record and its acknowledgement.
+ * Maintains the replica record that each voter stores (ADR 0011). A record either names the standby whose replicas are
+ * up to date, or states that the replicas are outdated. Heartbeats carry each record and its acknowledgement.
  *
  * <ol>
- *   <li>The owner of the claim names its standby only while every link is synchronous and holds writes.
- *   <li>It releases held writes only after a majority has stored a later record that names nobody (I4).
- *   <li>A voter stores a record only under the claim that it knows, so a record and a new claim cannot both win it.
+ *   <li>The claim's owner records its standby as up to date only while every mirror link is synchronous and will hold
+ *       writes back if it fails.
+ *   <li>The owner releases held writes only after a majority has stored a later record that marks the replicas as
+ *       outdated (I4).
+ *   <li>A voter accepts a record only under the highest claim that it knows. Once it has voted for a new claim, it
+ *       can no longer help the former owner to release writes.
  * </ol>
  */
 public final class ReplicaVote {
@@ -65,7 +69,10 @@ public final class ReplicaVote {
         return context.journal().mayWriteAlone();
     }
 
-    /** Whether anything that ends the mirror, such as a restart, would wait in vain for the voters. */
+    /**
+     * Whether ending the mirror, for example by a restart, would leave writes blocked because no majority is available
+     * to record the replicas as outdated.
+     */
     public boolean lacksMajority() {
         return !mayWriteAlone()
                 && !GroupRules.isMajority(
@@ -77,7 +84,10 @@ public final class ReplicaVote {
         return replicas.states().stream().anyMatch(mirror -> mirror.has(Hold.WAITING));
     }
 
-    /** Whether the heartbeat's sender has this appliance's record, or is too old to store any. */
+    /**
+     * Whether the heartbeat's sender has stored this appliance's replica record. Also true if the sender's release is
+     * too old to store such records.
+     */
     public boolean isKnownTo(Beat beat) {
         return record().isNone() || beat.replicas().map(record()::equals).orElse(true);
     }
@@ -175,8 +185,8 @@ public final class ReplicaVote {
         if (held && ((isOwn() && record().names(standby)) || confirms(standby, primaries))) {
             issue(standby, true);
         } else if (!held || !record().names(context.self())) {
-            // Mark the standby's replicas as outdated. The receiver of a handover skips this while it holds writes,
-            // because the giver could then no longer take the group back.
+            // Mark the standby's replicas as outdated. The receiver of a handover skips this while its write hold is
+            // enabled, because a giver with outdated replicas could not take the group back.
             issue("", enforced);
         }
     }
@@ -199,8 +209,8 @@ public final class ReplicaVote {
     }
 
     /**
-     * Whether the standby reports every replica as up to date and ready to hold writes. It needs the hold after a
-     * handover, because the giver may take the group back.
+     * Whether the standby reports every replica as up to date and ready to hold writes. The standby must be able to
+     * hold writes after a handover, because the giver may take the group back.
      */
     private boolean confirms(String standby, List<MirrorState> primaries) {
         List<MirrorState> reported =
@@ -247,7 +257,7 @@ public final class ReplicaVote {
     private void issue(String standby, boolean enforced) {
         boolean issued = isOwn() && record().names(standby) && record().enforced() == enforced;
         if (!issued && context.now().storable() && !context.journal().abstains()) {
-            // A switch between the timing rule and the vote is not settled until the voters have stored it.
+            // Turning the replica vote on or off is not settled until a majority has stored the new record.
             store(next(standby, enforced), standby.isEmpty() && mayWriteAlone() && enforced == record().enforced());
         }
     }

@@ -381,7 +381,7 @@ public final class ReplicationMachine {
         endRead();
     }
 
-    /** Adds the reason why a mirror has not started to its state. */
+    /** Returns the mirror's state, with the reason why the mirror has not started. */
     private MirrorState withObstacle(MirrorState mirror) {
         String volume = mirror.volume();
         if (!isStandalone(mirror)) {

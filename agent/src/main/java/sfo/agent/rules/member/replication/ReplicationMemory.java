@@ -14,10 +14,10 @@ import sfo.protocol.model.MirrorState.Sync;
  * The state of one group's replication.
  *
  * @param states the local mirrors, as last published
- * @param peers by appliance, the mirror states in its last heartbeat
+ * @param peers the mirror states in each peer's last heartbeat
  * @param running the name and volume of each task in progress
- * @param obstacles by volume, why its mirror did not start
- * @param rates by volume, the speed of its resync
+ * @param obstacles why each volume's mirror did not start
+ * @param rates the speed of each volume's resync
  */
 public record ReplicationMemory(
         Optional<Assignment> assignment,
@@ -35,7 +35,7 @@ public record ReplicationMemory(
     public enum Reading {
         IDLE,
         RUNNING,
-        /** A mirror has changed since the read began, so another one must follow. */
+        /** A mirror has changed since the read began, so another read must follow. */
         OUTDATED
     }
 

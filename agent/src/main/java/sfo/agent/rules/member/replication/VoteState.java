@@ -4,7 +4,7 @@ package sfo.agent.rules.member.replication;
 public enum VoteState {
     /** The vote is not in use. A failover infers from timing whether a replica is current (ADR 0006). */
     TIMING,
-    /** The standby may be elected with its replicas, so no write is acknowledged without them. */
+    /** The standby's replicas are recorded as up to date, so a write is acknowledged only after it has reached them. */
     CURRENT,
     /** Writes are still held, because no majority has stored that the replicas are outdated. */
     OUTDATING,

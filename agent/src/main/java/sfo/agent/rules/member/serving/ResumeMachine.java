@@ -198,7 +198,8 @@ public final class ResumeMachine {
         long offered =
                 Math.max(context.claim().generation(), context.definition().generation()) + 1;
         if (recorded > context.claim().generation() && (lease.isBound() || recorded == offered)) {
-            // The volumes have recorded a handover offer. The voters must first store a claim above it.
+            // A volume has recorded the claim of a handover offer. The voters must grant a higher claim before the
+            // group can resume.
             election.requestVotes(
                     new Claim(
                             recorded + 1,
@@ -251,8 +252,8 @@ public final class ResumeMachine {
                 claims.store(claims.next(replicas.highestGeneration()), why);
             }
             if (lease.hasLease() || context.journal().abstains()) {
-                // A new claim is not bound by the lease, so it needs no voter. It also outranks any claim that the
-                // journal has lost.
+                // Store a new claim. It is not yet bound by the lease, so the group can be served without the voters.
+                // It also outranks any claim that the journal has lost.
                 claims.store(claims.next(), why);
             }
             sagas.skip(request.skip());
@@ -262,7 +263,10 @@ public final class ResumeMachine {
 
     // --- Handlers for the Unpausing state
 
-    /** Answers only when the interfaces pass traffic and no write is held. Nothing is restarted for that. */
+    /**
+     * Waits until the interfaces pass traffic and no write is held, and then answers the operator. Ending the pause
+     * needs no restart.
+     */
     private void pollPause() {
         OperatorRequest.Resume request =
                 operation.request(OperatorRequest.Resume.class).orElseThrow();
@@ -323,7 +327,10 @@ public final class ResumeMachine {
 
     // --- Handlers for the AwaitingVote state
 
-    /** Returns whether the request must wait for the majority's record (ADR 0011). */
+    /**
+     * Asks the voters to record the replicas as outdated, or applies the operator's override. Returns whether the
+     * request must wait for a majority (ADR 0011).
+     */
     private boolean awaitsVote(OperatorRequest.Resume request) {
         request.override().ifPresentOrElse(vote::override, vote::outdate);
         if (!vote.mayWriteAlone()) {
@@ -355,8 +362,8 @@ public final class ResumeMachine {
     }
 
     /**
-     * Whether the write hold is still running. A resume serves the volumes without their replicas, so it must wait as
-     * long as a running primary would (ADR 0009).
+     * Whether the write hold is still running. A resume serves the volumes without their replicas, so it must first
+     * wait as long as a running primary holds writes after losing its replica (ADR 0009).
      */
     private boolean isHeld() {
         return !writeHold().isZero()

@@ -1,7 +1,7 @@
 package sfo.agent.rules.member.serving;
 
 /**
- * Times are by the monotonic clock.
+ * The in-memory state for resuming a group. Times are by the monotonic clock.
  *
  * @param idleSince when the agent started or last stopped serving the group
  * @param retryAt the earliest time of an automatic resume

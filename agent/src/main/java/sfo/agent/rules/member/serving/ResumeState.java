@@ -14,7 +14,10 @@ public sealed interface ResumeState extends Stage {
     /** The resources are running, but clients wait for the lease or for held writes. */
     record Unpausing() implements ResumeState {}
 
-    /** Under the timing rule, the write hold has not yet passed since this appliance stopped serving. */
+    /**
+     * Waiting for the write hold period, counted from when this appliance stopped serving. Applies only without the
+     * replica vote.
+     */
     record AwaitingHold() implements ResumeState {}
 
     /** After a failed handover, a majority must confirm the claim. */

@@ -128,8 +128,8 @@ public final class Sagas {
     }
 
     /**
-     * Adds file system checks for the suspect volumes. If there are none, --accept-loss checks all volumes, because a
-     * stopped group has no health probes to identify the damaged one.
+     * Adds file system checks for the suspect volumes. If no volume is suspect, --accept-loss checks all volumes,
+     * because a stopped group has no health probes to identify the damaged one.
      */
     private Plan withChecks(Plan plan, List<String> suspect) {
         boolean acceptLoss = context.operation()

@@ -1,4 +1,4 @@
-/** Starts and releases the group's resources through sagas, resumes under an existing claim, and monitors them. */
+/** Starts and releases the group's resources through sagas, and resumes the group under an existing claim. */
 @NullMarked
 package sfo.agent.rules.member.serving;
 
