@@ -66,7 +66,7 @@ public final class AutoRules {
         return OWN_CHECKSUMS.contains(volume.fileSystem());
     }
 
-    /** The file systems that support the service. A managed mirror can take snapshots of any. */
+    /** The file systems that support the service. On a managed mirror, snapshots work with every file system. */
     private static List<FileSystem> supportedFileSystems(AutoService service, Volume volume) {
         return switch (service.kind()) {
             case SNAP -> volume.hasManagedMirror() ? List.of(FileSystem.values()) : OWN_CHECKSUMS;
@@ -164,7 +164,7 @@ public final class AutoRules {
     }
 
     /**
-     * The newest snapshot on both sides; empty if nothing was ever sent.
+     * The newest snapshot that exists both on the volume and at the destination; empty if nothing was ever sent.
      *
      * @param here the service's snapshots on its volume
      * @param there the service's snapshots at its destination

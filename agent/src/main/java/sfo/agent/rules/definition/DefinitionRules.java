@@ -38,7 +38,7 @@ public final class DefinitionRules {
 
     private DefinitionRules() {}
 
-    /** The reasons to refuse a new group: silent members, missing NICs and tools. */
+    /** The reasons to refuse a new group, such as members that do not respond or that lack a NIC or a tool. */
     public static List<String> flaws(GroupDefinition group, List<Views.SurveyView> surveys) {
         List<String> flaws = new ArrayList<>();
         for (String member : group.members()) {
@@ -123,8 +123,8 @@ public final class DefinitionRules {
     }
 
     /**
-     * Switches between the kernel's server and the user-space one. Refused while the server has exports or targets,
-     * because the two identify files differently and clients would have to reconnect.
+     * Switches between the kernel's NFS or iSCSI server and the user-space server. The switch is refused while there
+     * are exports or targets, because the two servers identify files differently and clients would have to reconnect.
      */
     public static GroupDefinition byKernel(GroupDefinition d, KernelServer server, boolean wanted) {
         List<String> served = server == KernelServer.NFS
@@ -295,15 +295,18 @@ public final class DefinitionRules {
                     "an appliance that is not a witness; first run: sfo group set " + d.name() + " --no-witness " + in);
         }
         needKnownParts(d, c);
-        // A new member without its own device names inherits them, as in earlier releases. An inherited name may refer
-        // to any disk, so refuse to wipe it on a member that is added as a spare.
+        // If no DRBD devices are given for a new member, it inherits another member's device names, as in earlier
+        // releases. Those names could refer to any disk on the new member, so refuse --wipe when adding a spare.
         String missing = backingOptions(d, c);
         if (!missing.isEmpty() && c.wipe() && c.out().isEmpty()) {
             throw new Invalid("member", in, "a block device on " + in + " for each DRBD volume; add:" + missing);
         }
     }
 
-    /** The options with which a new member would name its own DRBD devices, each after a space. */
+    /**
+     * Suggests a {@code --backing} option for each managed DRBD volume for which the request names no device. Each
+     * option starts with a space.
+     */
     public static String backingOptions(GroupDefinition d, Requests.MembersChange c) {
         return d.volumes().stream()
                 .filter(volume ->
@@ -346,7 +349,7 @@ public final class DefinitionRules {
         }
     }
 
-    /** Adds the new member's NICs and backings. */
+    /** Adds the new member's NICs and backing storage to the definition. */
     private static GroupDefinition joined(GroupDefinition d, Requests.MembersChange c, String in) {
         String like = c.out().orElse(d.home());
         List<FailoverInterface> interfaces = d.interfaces().stream()
@@ -376,7 +379,7 @@ public final class DefinitionRules {
         return d.withInterfaces(interfaces).withVolumes(volumes);
     }
 
-    /** The reasons to refuse a new member: it is silent, unknown to the others, or lacks a prerequisite. */
+    /** The reasons to refuse a new member: it does not respond, is unknown to the others, or lacks a prerequisite. */
     public static List<String> flawsOfMembers(
             GroupDefinition before, GroupDefinition after, List<Views.SurveyView> surveys) {
         List<String> flaws = new ArrayList<>();
@@ -421,8 +424,8 @@ public final class DefinitionRules {
     }
 
     /**
-     * Replaces the shares that have the names of {@code changed}, and adds the others. A share keeps its ID unless it gets
-     * another directory, because NFS file handles contain the ID.
+     * Adds each share in {@code changed}, replacing any share of the same name. NFS file handles contain the share's
+     * ID, so a replaced share keeps its ID unless its directory changes.
      */
     public static GroupDefinition withReplacedShares(GroupDefinition d, List<Share> changed, List<Share> removed) {
         Map<String, Share> shares = new LinkedHashMap<>();
@@ -560,7 +563,7 @@ public final class DefinitionRules {
         return made;
     }
 
-    /** The port after those of all known volumes. */
+    /** One more than the highest mirror port of any known volume. */
     public static int nextPort(Collection<GroupDefinition> known) {
         return known.stream()
                 .flatMap(group -> group.volumes().stream())

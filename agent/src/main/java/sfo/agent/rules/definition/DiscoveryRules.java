@@ -28,7 +28,7 @@ import sfo.protocol.model.Volume;
 public final class DiscoveryRules {
     private DiscoveryRules() {}
 
-    /** Matches as a shell does: {@code *} and {@code ?} match neither a slash nor a dot that follows one. */
+    /** Matches like a shell glob: {@code *} and {@code ?} never match a slash, or a dot directly after a slash. */
     public static boolean matches(String pattern, String name) {
         StringBuilder regex = new StringBuilder();
         for (int i = 0; i < pattern.length(); i++) {
@@ -193,7 +193,7 @@ public final class DiscoveryRules {
                 .toList();
     }
 
-    /** Why it is unknown whether the member has this storage. */
+    /** Why the surveys cannot tell whether the member has this storage; empty if they can. */
     private static Optional<String> unknown(String member, String name, List<SurveyView> surveys) {
         Optional<StorageView> kind = kind(member, name, surveys);
         String trouble = kind.map(StorageView::trouble)
@@ -276,7 +276,7 @@ public final class DiscoveryRules {
         return kind -> patterns.stream().anyMatch(pattern -> pattern.startsWith(kind));
     }
 
-    /** The result of a discovery for these patterns that timed out. */
+    /** The result to report when the discovery for these patterns times out. */
     public static List<StorageView> unanswered(Collection<String> patterns) {
         return patterns.stream()
                 .map(DiscoveryRules::kind)
@@ -290,7 +290,7 @@ public final class DiscoveryRules {
      * disappeared.
      *
      * @param groups all known groups
-     * @param held whether this appliance is active; per-member storage is checked only there
+     * @param held whether this appliance is active; per-member storage is checked only on the active appliance
      * @param storage this appliance's storage
      */
     public static List<Reason> findings(

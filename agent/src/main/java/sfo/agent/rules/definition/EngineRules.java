@@ -7,7 +7,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.model.Engine;
 import sfo.protocol.model.Volume;
 
-/** Chooses the engine of a new volume, and the default of a new appliance. */
+/** Chooses the replication engine for a new volume, and the default engine for a new appliance. */
 public final class EngineRules {
     private EngineRules() {}
 

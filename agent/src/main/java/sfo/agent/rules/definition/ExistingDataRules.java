@@ -52,8 +52,8 @@ public final class ExistingDataRules {
     }
 
     /**
-     * Refuses a replica disk with the same content as the disk to keep, because both may be one shared disk, such as a
-     * LUN.
+     * Refuses a replica disk that starts with the same data as the source disk. The two appliances might be seeing the
+     * same physical disk, such as a shared LUN.
      */
     public static Optional<Reason> sameDisk(String peer, String backing, List<Long> kept, List<Long> replica) {
         return kept.equals(replica)

@@ -123,8 +123,8 @@ public enum GroupSetting {
     }
 
     /**
-     * Whether a change of this setting depends on the group's volumes or voters. It is then applied separately, after
-     * those have changed.
+     * Whether a change of this setting depends on the group's volumes or voters. If so, the setting is applied
+     * separately, after any changes to the volumes and voters.
      */
     public boolean hasPreconditions() {
         return this == AUTO_FAILOVER || this == DRILL;

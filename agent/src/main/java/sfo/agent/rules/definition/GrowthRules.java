@@ -19,7 +19,9 @@ import sfo.protocol.model.VolumeKind;
 /** Decides whether a volume or LUN may grow. An invalid size throws {@link Invalid}. */
 public final class GrowthRules {
     private static final long MIB = 1 << 20;
-    /** A device is zeroed in parts of this size, which a hard disk writes within a request's time limit. */
+    /**
+     * A device is zeroed in parts of this size, so that a hard disk can finish each part before the request times out.
+     */
     private static final long PART = 256 * MIB;
 
     private GrowthRules() {}
@@ -98,7 +100,10 @@ public final class GrowthRules {
         return (bytes >> (10 * unit)) + List.of("", "K", "M", "G", "T").get(unit);
     }
 
-    /** The size to prepare after {@code prepared}. Files are sparse and grow in one step. */
+    /**
+     * The size to reach in the next step, once {@code prepared} bytes are ready. Devices grow one part at a time. Files
+     * are sparse and grow in one step.
+     */
     public static long nextSize(Volume grown, long prepared) {
         boolean mayBeDevice = grown.kind() instanceof VolumeKind.BuiltIn
                 && grown.backing().values().stream().anyMatch(path -> path.startsWith("/dev/"));

@@ -55,7 +55,7 @@ public final class ImportRules {
     private ImportRules() {}
 
     /**
-     * @param roots the deepest root that contains a path maps it; of two equal roots, the first
+     * @param roots the directory mappings; each path uses the deepest root that contains it, or the first in a tie
      * @param exists whether the directory of a share exists on its volume
      * @param create whether missing directories will be created; otherwise their shares are refused
      */

@@ -16,7 +16,7 @@ import sfo.protocol.model.Share;
 final class ImportWarnings {
     private final GroupDefinition group;
 
-    /** NFS exports by their original path. A refused export is named by its path. */
+    /** NFS exports by their original path. For a skipped export, {@code what()} is that path. */
     private final TreeMap<String, Import.Item> exports = new TreeMap<>();
 
     ImportWarnings(GroupDefinition group, List<Import.Item> items) {

@@ -39,8 +39,8 @@ final class ImportedExports {
     }
 
     /**
-     * The share as it will be created. An export's name is only a label, so it gets a number if it is taken. An SMB share
-     * is returned unchanged.
+     * The share as it will be created. An export's name is only a label, so a number is appended if the name is taken.
+     * An SMB share is returned unchanged.
      *
      * @throws Invalid if the group's NFS server cannot serve the export beside the others
      */

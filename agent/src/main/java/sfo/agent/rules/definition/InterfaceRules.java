@@ -24,7 +24,10 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
 
-/** Changes the addresses, gateways, routes or NICs of a failover interface, and checks that the members can follow. */
+/**
+ * Changes the addresses, gateways, routes or NICs of a failover interface, and checks that the members can apply the
+ * change.
+ */
 public final class InterfaceRules {
     private InterfaceRules() {}
 
@@ -71,7 +74,7 @@ public final class InterfaceRules {
                 : changed;
     }
 
-    /** The addresses of {@code slot} that {@code before} has on none of its interfaces, with any prefix. */
+    /** The addresses of {@code slot} that are not on any interface of {@code before}. Prefix lengths are ignored. */
     public static List<Cidr> added(GroupDefinition before, FailoverInterface slot) {
         return slot.addresses().stream()
                 .filter(address -> before.interfaces().stream()
@@ -140,14 +143,16 @@ public final class InterfaceRules {
                 "start the agent on " + member + " or repair the network");
     }
 
-    /** @param group has only the changed interface */
+    /**
+     * @param group the new definition, reduced to the changed interface
+     */
     private static List<Reason> againstNic(
             GroupDefinition group, FailoverInterface was, SurveyView survey, boolean serves) {
         String member = survey.appliance();
         Nic nic = Objects.requireNonNull(group.interfaces().get(0).nics().get(member));
         Nic old = was.nics().getOrDefault(member, nic);
-        // Refuse this change on the active appliance. The saga has one checkpoint per interface, so it could return
-        // only one of two spare NICs to the host.
+        // The active appliance cannot switch to or from a spare NIC. The saga has one checkpoint per interface, so it
+        // could not return both the old and the new spare NIC to the host.
         if (serves && (nic.use() == Nic.Use.SPARE || old.use() == Nic.Use.SPARE)) {
             return List.of(ReasonCode.NIC_UNUSABLE.blocks(
                     member + " is serving the group, and only a standby can change to or from a spare NIC",

@@ -89,9 +89,9 @@ public final class ManagedDrbdRules {
     }
 
     /**
-     * Why these members' disks cannot form one resource. DRBD passes requests on unchanged, so a disk with larger
-     * sectors rejects requests for smaller sectors, and a file system made for smaller sectors cannot be mounted from
-     * it.
+     * Refuses disks whose sector sizes differ between members. DRBD passes requests on unchanged, so the disk with the
+     * larger sectors would reject small requests. A file system made for smaller sectors could not be mounted from that
+     * disk either.
      */
     public static Optional<Reason> mixedSectors(String volume, Map<String, ManagedDrbd.Survey> surveys) {
         Map<String, Integer> sizes = new TreeMap<>();
@@ -108,7 +108,7 @@ public final class ManagedDrbdRules {
                 "choose disks of the same sector size with --backing; to list the sizes, run: lsblk -o NAME,LOG-SEC"));
     }
 
-    /** How to shrink an unmounted file system so that the metadata fits. Only ext4 can. */
+    /** The commands that shrink an unmounted file system so that DRBD's metadata fits; empty unless it is ext4. */
     public static Optional<String> shrinking(Volume.FileSystem type, String device, long deviceBytes) {
         return Optional.of("run: e2fsck -f " + device + " && resize2fs " + device + " "
                         + (ManagedDrbd.capacity(deviceBytes) >> 20) + "M")

@@ -80,7 +80,10 @@ public final class ProtectionRules {
         return d.members().size() > 2 && d.replicas().isEmpty() ? changed.withReplicas(List.of(d.home())) : changed;
     }
 
-    /** The replica holders after a change of the members. A member that replaces a holder takes its place. */
+    /**
+     * Updates the list of members that hold replicas after a membership change. A replacement member takes the list
+     * position of the member that it replaces.
+     */
     static GroupDefinition withHolders(GroupDefinition d, Requests.MembersChange c) {
         if (d.mirroredVolumes().isEmpty()
                 || c.in().isEmpty()

@@ -46,8 +46,8 @@ public final class RestoreRules {
     }
 
     /**
-     * Assigns the restored shares' IDs. NFS handles contain the export ID, so an existing share keeps its ID and a
-     * restored export gets a new one.
+     * Assigns the restored shares' IDs. NFS handles contain the export ID, so an existing share keeps its ID and an
+     * export that is recreated gets a new ID.
      */
     private static List<Share> renumbered(GroupDefinition now, List<Share> restored) {
         Map<String, Integer> ids = now.shares().stream().collect(Collectors.toMap(RestoreRules::identity, Share::id));

@@ -18,7 +18,7 @@ public sealed interface SettingType {
         return text;
     }
 
-    /** The value as a string, number or boolean of a group file. */
+    /** Converts the value to the string, number or boolean that is written in a group file. */
     default Object toFile(String value) {
         return value;
     }

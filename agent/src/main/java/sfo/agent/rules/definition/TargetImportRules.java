@@ -19,7 +19,7 @@ import sfo.protocol.model.Names;
  * Decides which iSCSI targets of another server a group imports. A target is imported with all its LUNs or not at all.
  *
  * @param known all groups that this appliance knows
- * @param sizes by volume and path, the size of a regular file
+ * @param sizes looks up the size of a regular file, given its volume and path
  * @param serials supplies serial numbers for LUNs that have none
  */
 public record TargetImportRules(

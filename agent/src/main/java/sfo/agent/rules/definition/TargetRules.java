@@ -19,8 +19,8 @@ import sfo.protocol.model.Lun;
 /** Validates and changes a group's iSCSI targets. An invalid change throws {@link Invalid}. */
 public final class TargetRules {
     /**
-     * The lowest ID for new targets, which avoids collisions with the first release. That release numbered each group's
-     * targets from 1, and a member of that release adds 1 to the highest ID.
+     * The lowest ID for new targets, chosen to avoid the IDs that the product's first release assigns. That release
+     * starts each group's targets at 1 and gives a new target the highest existing ID plus 1.
      */
     private static final int FIRST_ID = 1_000;
 
@@ -54,8 +54,8 @@ public final class TargetRules {
 
     /**
      * Chooses a target ID. tgt derives a LUN's short NAA identifier from the target ID and the LUN number, and has no
-     * setting for it. So the ID differs from those of all known groups, and is scattered to make a match with another
-     * cluster unlikely.
+     * setting for it. The ID must therefore be unique across all known groups. The search starts at a hash of the
+     * serial number, so that a collision with another cluster is unlikely.
      */
     static int unusedId(String serial, Stream<GroupDefinition> groups) {
         Set<Integer> used = groups.flatMap(group -> group.targets().stream())

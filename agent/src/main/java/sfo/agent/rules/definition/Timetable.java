@@ -72,7 +72,7 @@ public final class Timetable {
         try {
             cron = UNIX.parse(NICKNAMES.getOrDefault(schedule, schedule)).validate();
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-            // The library throws the latter for a range such as "1-/".
+            // The library throws IndexOutOfBoundsException for a range such as "1-/".
             throw new Invalid(
                     "schedule",
                     schedule,
@@ -85,8 +85,8 @@ public final class Timetable {
     }
 
     /**
-     * When the next run is due. Missed runs count as one, which is due since the first of them. A time in the future was
-     * recorded by a wrong clock, and is ignored: it would suspend the schedule until then.
+     * When the next run is due. Several missed runs become a single run, due at the earliest missed time. A recorded
+     * time in the future comes from a wrong clock and is ignored, because it would delay all runs until that time.
      *
      * @param since when the schedule was set
      */
@@ -101,7 +101,8 @@ public final class Timetable {
 
     /**
      * Selects the services to start, at most one per volume. Missed runs start one at a time and only while nothing
-     * else runs, because all of them may be due after a failover. {@link #waitsFor} has the exception.
+     * else runs, because all of them may be due after a failover. See {@link #waitsFor} for the one case in which a
+     * service does not wait.
      */
     public static Turn turn(List<Entry> entries, Instant now) {
         List<Entry> running =

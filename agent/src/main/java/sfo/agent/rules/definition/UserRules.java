@@ -33,7 +33,8 @@ public final class UserRules {
     private UserRules() {}
 
     /**
-     * The new user. An account that exists on this appliance, or in another group, keeps its IDs and its ordinary groups.
+     * Builds the new user. If the account already exists on this appliance or in another failover group, it keeps its
+     * IDs and its non-system Unix groups.
      *
      * @param known the users of all groups that this appliance knows
      */
@@ -178,7 +179,7 @@ public final class UserRules {
                         "a user of group " + group.name() + "; to list them, run: sfo user list " + group.name()));
     }
 
-    /** The users whose accounts {@code self} keeps. */
+    /** The users of all groups of which {@code self} is a member. That appliance maintains their accounts. */
     public static List<GroupUser> kept(String self, Collection<GroupDefinition> groups) {
         return groups.stream()
                 .filter(group -> group.members().contains(self))

@@ -95,13 +95,14 @@ public final class DrillRules {
     }
 
     /**
-     * The failover's plan without the steps that promote a replica or touch the network. It is for the group {@code name},
-     * so that its namespace, mounts and servers cannot collide with those of a failover.
+     * The failover's plan without the steps that promote a replica or touch the network. The plan uses {@code name}
+     * instead of the real group name, so that its namespace, mounts and servers cannot collide with those of a
+     * failover.
      */
     public static Plan plan(
             GroupDefinition group, String name, String self, Claim claim, UnaryOperator<String> mountPoints) {
-        // Leave out the kernel's servers, which exist only once on a host, and the domain, whose controller a drill
-        // cannot reach.
+        // Omit the kernel's servers, because a host has only one instance of each. Omit the domain, because a drill
+        // cannot reach the domain controller.
         GroupDefinition isolated = new GroupDefinition(
                         name,
                         group.version(),

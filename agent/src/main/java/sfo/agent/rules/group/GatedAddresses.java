@@ -12,8 +12,8 @@ public final class GatedAddresses {
     private GatedAddresses() {}
 
     /**
-     * The addresses of all groups of which {@code self} is a member. Empty until every known group has been read from the
-     * journal, so that a starting agent does not open the gate of a group that it reads later.
+     * The addresses of all groups of which {@code self} is a member. Empty until every known group has been read from
+     * the journal, because a starting agent would otherwise unblock the addresses of groups that it has not read yet.
      */
     public static Optional<Set<Cidr>> of(String self, Collection<String> known, Map<String, GroupState> states) {
         if (!states.keySet().containsAll(known)) {

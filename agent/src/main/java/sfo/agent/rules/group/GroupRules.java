@@ -26,7 +26,9 @@ public final class GroupRules {
         HOLDS,
         /** The appliance owns the highest known claim, but serves nothing until the voters confirm it (I7). */
         UNCONFIRMED,
-        /** The appliance still serves although another owns the claim, and must release the group at once (I1). */
+        /**
+         * Another appliance owns the claim, but this appliance still serves. It must release the group at once (I1).
+         */
         SUPERSEDED,
         STANDS_BY
     }
@@ -65,7 +67,7 @@ public final class GroupRules {
         /** Release the group, because {@code claim} is higher. */
         record Release(Claim claim) implements Conclusion {}
 
-        /** A majority currently knows no higher claim, and the peer serves nothing: resume (I7). */
+        /** Resume serving: a majority has confirmed the claim, and the peer is not serving the group (I7). */
         record Confirmed() implements Conclusion {}
 
         record AskDefinition() implements Conclusion {}
@@ -75,14 +77,14 @@ public final class GroupRules {
         /** The receiver of the permit serves the group: commit the handover. */
         record PermitUsed() implements Conclusion {}
 
-        /** The receiver has returned the claim, and will never open under that permit. */
+        /** The receiver has returned the claim, and will never bring up the failover interfaces under that permit. */
         record PermitUnused() implements Conclusion {}
     }
 
     /**
      * Draws the conclusions from a peer's heartbeat.
      *
-     * @param permit the claim of a permit that this appliance granted and whose outcome is open, or NONE
+     * @param permit the claim that this appliance offered in a handover whose outcome is still unknown, or NONE
      * @param agreed how many voters, including this one, confirm the highest claim in a fresh heartbeat
      */
     public static List<Conclusion> onBeat(
@@ -138,8 +140,8 @@ public final class GroupRules {
     }
 
     /**
-     * Whether the heartbeat reports every volume. An agent that has just started has not read them yet, and a witness
-     * has none.
+     * Whether the heartbeat reports a mirror state for every volume that its sender stores. An agent that has just
+     * started has not read those states yet. A witness stores no volumes, so it always passes.
      */
     private static boolean toldOfEveryVolume(GroupState state, Beat beat) {
         return state.definition().stream()
@@ -150,8 +152,9 @@ public final class GroupRules {
     }
 
     /**
-     * Whether the peer has no diverged writes. If it has some, the group is not resumed without an operator (I4). A
-     * spare's diverged writes are ignored if they predate the claim under which the current definition was made.
+     * Whether the peer is free of writes that were never mirrored. If it has such writes, resuming the group needs an
+     * operator (I4). On a spare, they are ignored if they were made under a claim older than the definition's
+     * generation.
      */
     public static boolean hasNothingAlone(GroupDefinition group, Beat beat) {
         return beat.mirrors().stream()
@@ -189,21 +192,22 @@ public final class GroupRules {
 
     /**
      * Raises the claim for a failover from a fenced appliance, or in a group with a spare. While it was cut off, the
-     * failed appliance may have raised its own claim by taking back a handover ({@link #takenBack}). The new claim must
-     * outrank that one. Standalone writes would also stop the failed appliance from resuming, but a successor that
-     * mirrors to a spare has none.
+     * failed appliance may have raised its own claim after a failed handover ({@link #takenBack}), and the new claim
+     * must be higher still. Normally, the successor's unmirrored writes also stop the failed appliance from resuming,
+     * but a successor that mirrors to a spare has no such writes.
      *
-     * @param next the lowest claim above all known ones, which has the generation of an offer
+     * @param next the lowest claim above all known claims; a handover offer would have the same generation
      */
     public static Claim aboveATakeBack(Claim next) {
         return new Claim(next.generation() + 3, next.appliance(), next.id());
     }
 
     /**
-     * Why a group with a shared disk is not resumed while a member is silent, unless the operator gives a reason.
+     * Refuses to resume a group whose members share a disk if any member does not respond. The operator can override
+     * this by giving a reason.
      *
      * @param others the other members
-     * @param said those that answered
+     * @param said the members that answered
      */
     public static Optional<Reason> unguarded(
             GroupDefinition group, List<String> others, Set<String> said, String reason) {
@@ -219,9 +223,9 @@ public final class GroupRules {
     }
 
     /**
-     * Why an operator may not resume under {@code mine}.
+     * The reasons to refuse an operator's request to resume under the claim {@code mine}.
      *
-     * @param said by member, its answer about this group
+     * @param said each member's answer about this group, by member name
      */
     public static List<Reason> againstResume(Claim mine, Map<String, Hello.GroupClaim> said) {
         List<Reason> reasons = new ArrayList<>();
@@ -255,7 +259,7 @@ public final class GroupRules {
         return voters / 2 + 1;
     }
 
-    /** The number of these voters if they are a majority, otherwise 0. */
+    /** The size of {@code those} if they are a majority of the voters, otherwise 0. */
     public static long agreeing(GroupDefinition group, Set<String> those) {
         return isMajority(group, those) ? those.size() : 0;
     }

@@ -26,21 +26,21 @@ import sfo.protocol.model.ReplicaRecord;
  * @param servingSaga the saga whose steps are in effect here, while this appliance serves the group
  * @param servingBoot the identity of the boot in which that saga began
  * @param openOperation the saga that is in progress
- * @param lastSigns by appliance, its last response before it stopped responding
- * @param deaths by appliance, when every channel showed it to be down, as of the last probe
+ * @param lastSigns the last response of each appliance that has stopped responding
+ * @param deaths for each appliance that the last probe found down, when every channel showed it to be down
  * @param abstained the start of the most recent period in which this appliance may have lost claims
  * @param abstains whether that period is still going on
- * @param leased the last claim whose appliance is known to pass frames only while its claim is confirmed
+ * @param leased the last claim whose owner is known to be bound by the lease
  * @param extensions the extended leases that may still be running
  * @param overridden the operator's reason for claiming or changing the group by override, until it is acknowledged
  * @param unmirrored volumes for which an operator disabled mirroring while this appliance serves them
  * @param skipped resources that an operator wants left offline until the group moves
  * @param autoStop see {@link #autoStopped}
  * @param replicas the stored record of the replicas (ADR 0011)
- * @param replicasSettled on the owner of the claim, whether a majority has stored that record or an equivalent one
+ * @param replicasSettled whether a majority has stored that record or an equivalent one; used on the claim's owner
  * @param returnsTo the appliance that gets the claim back if the open operation fails
  * @param operations ids of all sagas, oldest first
- * @param permanentOperations how many of the oldest never expire
+ * @param permanentOperations how many of the oldest operations never expire
  */
 public record GroupState(
         long ordinal,
@@ -325,7 +325,10 @@ public record GroupState(
         return definition.map(GroupDefinition::version).orElse(0L);
     }
 
-    /** The name for the next saga: the group and the claim's generation, numbered where a generation has several. */
+    /**
+     * The name for the next saga, such as g1-7 for generation 7 of group g1. Later sagas of that generation are named
+     * g1-7.2, g1-7.3 and so on.
+     */
     public String nextSaga(String group, long generation) {
         String base = group + "-" + generation;
         long sofar = operations.stream()

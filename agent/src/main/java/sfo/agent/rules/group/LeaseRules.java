@@ -15,10 +15,10 @@ import sfo.protocol.model.Timings;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
- * The isolation lease: how long the active appliance may pass frames, and how long the others wait before they claim
- * the group. Both periods start at the same heartbeat: the active appliance counts from when it sent the heartbeat, and
- * a voter from the later moment when it received it. Each uses its own monotonic clock, so neither network delay nor a
- * clock change can narrow the gap between them.
+ * The isolation lease: how long the active appliance may send and receive client traffic, and how long the others wait
+ * before they claim the group. Both periods start at the same heartbeat: the active appliance counts from when it sent
+ * the heartbeat, and a voter from the later moment when it received it. Each uses its own monotonic clock, so neither
+ * network delay nor a clock change can narrow the gap between them.
  */
 public final class LeaseRules {
     private LeaseRules() {}
@@ -27,7 +27,8 @@ public final class LeaseRules {
      * When the active appliance sent the last heartbeat that a majority has acknowledged under its claim, by the
      * monotonic clock. While the voters change, that takes a majority of both the old and the new voters.
      *
-     * @param incarnation identifies this run of the active appliance's agent; marks of an earlier run prove nothing
+     * @param incarnation identifies this run of the active appliance's agent; acknowledgments of an earlier run's
+     *     heartbeats are ignored
      * @param beats the other voters' last heartbeats
      */
     public static OptionalLong confirmed(
@@ -82,7 +83,7 @@ public final class LeaseRules {
         return group.agreed().stream().allMatch(terms -> terms.lease().isPresent());
     }
 
-    /** How long after a confirmed heartbeat frames may pass. */
+    /** How long client traffic may pass after a heartbeat that a majority has confirmed. */
     public static Duration lasts(Lease lease) {
         return Duration.ofSeconds(lease.seconds());
     }

@@ -42,7 +42,8 @@ public final class SurveyRules {
             if (own || active) {
                 List<Reason> missing = Prerequisites.toFailOver(group, survey, active ? self : "");
                 if (own && missing.stream().anyMatch(reason -> reason.weight() == Weight.BLOCKS)) {
-                    // Replace the assessment's finding about missing tools, because the survey covers more plugins.
+                    // Drop the assessment's finding about missing tools. The survey's findings replace it and cover
+                    // more plugins.
                     reasons.removeIf(ReasonCode.ADAPTER_LACKS::isOf);
                 }
                 missing.forEach(

@@ -18,7 +18,7 @@ import sfo.protocol.peer.GroupMessage.Beat;
 public final class VoterRules {
     private VoterRules() {}
 
-    /** The status finding that the voters that respond could not elect a successor to the active appliance. */
+    /** Reports if the voters that currently respond are too few to elect a successor to the active appliance. */
     public static Optional<Reason> againstFailover(GroupViews.Known known, String self) {
         GroupDefinition group = known.state().definition().orElseThrow();
         String active = known.state().claim().appliance();
@@ -30,8 +30,8 @@ public final class VoterRules {
     }
 
     /**
-     * Refuses a handover without a majority. The receiver's lease would expire, and the giver could not serve again
-     * after a failure.
+     * Refuses a handover if the group uses a lease or the replica vote and no majority can vote. The receiver's lease
+     * would expire, and the giver could not serve again if the handover failed.
      */
     public static Optional<Reason> againstHandover(GroupState journal, String self, Collection<Beat> heartbeats) {
         GroupDefinition group = journal.definition().orElseThrow();

@@ -11,7 +11,9 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 
-/** Decides whether an appliance whose storage has failed can cede a group without losing a write (I4). */
+/**
+ * Decides whether an appliance whose storage has failed can hand a group to its standby without losing a write (I4).
+ */
 public final class CessionRules {
     private static final Set<Sync> INTACT = Set.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN);
 
@@ -22,7 +24,7 @@ public final class CessionRules {
      *
      * @param own the owner's mirror states
      * @param failed the volumes whose storage has failed
-     * @param recorded whether the owner's record of the replica vote names that appliance
+     * @param recorded whether the owner's replica vote record lists the sender as up to date
      */
     public static Optional<Reason> against(
             GroupDefinition group, List<MirrorState> own, Set<String> failed, Beat standby, boolean recorded) {

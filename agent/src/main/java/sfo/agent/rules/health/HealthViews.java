@@ -69,7 +69,7 @@ public final class HealthViews {
                 .toList();
     }
 
-    /** Reasons to refuse a manual resync from the owner's disk, because it would overwrite the healthier copy. */
+    /** Refuses a manual resync while the owner's disk is faulty, because it would overwrite the healthier copy. */
     public static List<Reason> againstResync(String volume, Health owner) {
         return owner.faults().stream()
                 .filter(fault -> fault.name().equals(volume) && fault.isOfStorage() && Ladder.staysBehind(fault))

@@ -7,14 +7,20 @@ import java.util.Optional;
 import java.util.Set;
 import sfo.protocol.model.Fault;
 
-/** The response to a fault of the active appliance: repair it in place, then hand the group over, then stop. */
+/**
+ * The escalating response to a fault on the active appliance: first repair it in place, then hand the group over, and
+ * finally stop trying.
+ */
 public final class Ladder {
     public static final int MOST_REPAIRS = 3;
     /** Repairs of one resource count against the limit for this long. */
     public static final Duration REPAIR_WINDOW = Duration.ofMinutes(5);
     /** A hang is reported after about 8 s. Nothing is killed until it has lasted this much longer. */
     public static final Duration HANG_GRACE = Duration.ofSeconds(17);
-    /** A link may flap, and two ports of one switch do not fail at the same instant. */
+    /**
+     * How long to wait before acting on a link fault. A link may flap, and when a switch fails, the members' links do
+     * not go down at the same instant.
+     */
     public static final Duration LINK_GRACE = Duration.ofSeconds(3);
 
     /** An owner that has served nothing for this long reports that as a fault, even if no probe has failed. */
@@ -44,8 +50,8 @@ public final class Ladder {
         Rung rung = switch (fault.kind()) {
             case DISK, DETACHED, MEDIA, LINK -> Rung.HAND_OVER;
             case DAEMON, SERVER -> repairs < MOST_REPAIRS ? Rung.REPAIR : Rung.HAND_OVER;
-            // If a file system hangs although its storage works, it is frozen. Neither repair nor hand over, because it
-            // cannot be unmounted.
+            // A file system that hangs while its storage works is frozen. It cannot be unmounted, so do not attempt a
+            // repair or a handover.
             case VOLUME -> fault.hangs() ? Rung.STOP : repairs < MOST_REPAIRS ? Rung.REPAIR : Rung.HAND_OVER;
             case DAMAGE, ERRORS, STORAGE, UNWRITABLE, UNKNOWN, OTHER -> Rung.STOP;
         };
@@ -67,7 +73,9 @@ public final class Ladder {
         return (fault.isOfStorage() && fault.isOutage()) || fault.hangs() || fault.kind() == Fault.Kind.DAMAGE;
     }
 
-    /** The fault to deal with first. A fault of the storage explains those of the servers above it. */
+    /**
+     * The fault to handle first. Storage faults come before server faults, because the servers depend on the storage.
+     */
     public static Optional<Fault> cause(List<Fault> faults) {
         List<Fault.Kind> order = List.of(
                 Fault.Kind.DAMAGE,
