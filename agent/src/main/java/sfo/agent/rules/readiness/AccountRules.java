@@ -41,7 +41,7 @@ public final class AccountRules {
         return all;
     }
 
-    /** By account, the shares that name it. */
+    /** Maps each account to the shares that refer to it. */
     private static Map<String, Set<String>> by(GroupDefinition group) {
         Map<String, Set<String>> by = new TreeMap<>();
         for (Share share : group.shares()) {
@@ -108,7 +108,7 @@ public final class AccountRules {
         return reasons;
     }
 
-    /** A failed lookup is only a warning, because the directory service may have failed with the peer. */
+    /** A failed lookup is only a warning, because the directory service may have gone down together with the peer. */
     public static Reason unknown(String why) {
         return ReasonCode.ACCOUNTS_UNKNOWN.warns(
                 "cannot check that this appliance has the users and groups that the shares refer to: " + why,

@@ -16,7 +16,7 @@ public final class ComparisonRules {
     static final int SURE = 3;
     /** Like {@link #SURE}, for an asynchronous mirror, whose replica may lag by seconds. */
     static final int SURE_LATER = 20;
-    /** The most readings of a piece that keeps changing. */
+    /** The maximum number of times to read a piece that keeps changing. */
     static final int LAST = 40;
 
     private ComparisonRules() {}
@@ -49,7 +49,7 @@ public final class ComparisonRules {
         return looks.size() < LAST ? Verdict.LOOK_AGAIN : Verdict.RESTLESS;
     }
 
-    /** Whether the replica has every write, so that both can be compared. */
+    /** Whether the replica has every write, so that it can be compared with the primary. */
     public static boolean comparable(MirrorState state) {
         return state.role() == Role.PRIMARY && state.sync() == Sync.REPLICATING;
     }

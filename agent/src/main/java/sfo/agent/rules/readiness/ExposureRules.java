@@ -23,7 +23,7 @@ import sfo.protocol.model.SmbModules;
 public final class ExposureRules {
     private ExposureRules() {}
 
-    /** One warning for each exposing share. */
+    /** One warning for each share that exposes the files of a more restricted share. */
     public static List<Reason> of(GroupDefinition group) {
         return involving(group, group.shares());
     }

@@ -8,8 +8,8 @@ import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
 
 /**
- * Makes all findings suggest one failover command with every required flag. Each would otherwise suggest only its own
- * flag, and another finding would refuse that command.
+ * Makes all findings suggest one failover command with every required flag. Otherwise each finding would suggest only
+ * its own flag, and the suggested command would be refused because of another finding.
  */
 public final class FailoverAdvice {
     private static final String OVERRIDE = " --override \"REASON\"";
@@ -28,7 +28,8 @@ public final class FailoverAdvice {
 
     /**
      * @param findings all findings, including those that the operator has already accepted
-     * @param lossIfOverridden whether only the voters, which an override does not ask, can show that the replicas are current
+     * @param lossIfOverridden true if an override would risk data loss, because it skips the voters and only they can
+     *     show that the replicas are up to date
      */
     public static List<Reason> completed(String group, List<Reason> findings, boolean lossIfOverridden) {
         boolean override = findings.stream().anyMatch(OVERRIDABLE);

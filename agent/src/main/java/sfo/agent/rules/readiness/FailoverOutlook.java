@@ -41,7 +41,7 @@ public final class FailoverOutlook {
                 .toList();
         String check = (group.servedHere() ? "on " + String.join(" or ", standbys) + ", " : "") + "run: sfo check "
                 + group.definition().name();
-        // Point to sfo check: if the active appliance has failed, it names the command that takes over anyway.
+        // Refer to sfo check, which prints the command that forces a takeover if the active appliance has failed.
         String details = group.servedHere() ? "" : "; " + check;
         if (!active.equals(self) && group.definition().isSpare(self)) {
             return "not to this spare"

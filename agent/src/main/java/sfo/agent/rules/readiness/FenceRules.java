@@ -8,7 +8,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
-/** Decides which objections to a failover fencing removes, and what a fence device's report proves. */
+/** Decides which obstacles to a failover can be resolved by fencing, and what a fence device's report proves. */
 public final class FenceRules {
     static final Predicate<Reason> DOUBTS = ReasonCode.anyOf(
             ReasonCode.DEATH_UNPROVED, ReasonCode.LEASE_UNKNOWN, ReasonCode.LEASE_EXTENDED, ReasonCode.DISK_UNGUARDED);
@@ -46,8 +46,8 @@ public final class FenceRules {
     }
 
     /**
-     * The reasons that block fencing. Doubt about the peer's death does not, because fencing resolves it. A response
-     * from the peer does, unless the operator passed {@code --fence}.
+     * The reasons that block fencing. Uncertainty about whether the peer is down is left out, because fencing resolves
+     * it. A response from the peer blocks fencing unless the operator passed {@code --fence}.
      */
     public static List<Reason> against(List<Reason> reasons, boolean living, String group) {
         return reasons.stream()

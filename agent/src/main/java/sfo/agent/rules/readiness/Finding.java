@@ -3,7 +3,7 @@ package sfo.agent.rules.readiness;
 import java.util.List;
 import sfo.protocol.control.Views.EvidenceView;
 
-/** The result for one channel of a liveness report. The names are the report's stored and sent form. */
+/** The result for one channel of a liveness report. The constant names appear in stored and transmitted reports. */
 public enum Finding {
     ALIVE,
     /** No response on a channel that is known to work. */

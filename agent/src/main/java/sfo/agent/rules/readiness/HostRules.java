@@ -54,7 +54,7 @@ public final class HostRules {
                 : Optional.empty();
     }
 
-    /** Adds to each finding about a missing NIC the command that switches to its likely replacement. */
+    /** For each finding about a missing NIC, suggests the command that switches to the most likely replacement NIC. */
     public static List<Reason> withReplacements(
             List<Reason> reasons, GroupDefinition group, String appliance, List<NicView> nics) {
         return reasons.stream()
@@ -67,7 +67,7 @@ public final class HostRules {
                 .toList();
     }
 
-    /** The advice for a NIC that is missing, or has become a port. */
+    /** The advice for a NIC that is missing, or has become a port of a bond or bridge. */
     static String replacement(GroupDefinition group, FailoverInterface slot, String appliance, List<NicView> nics) {
         Nic was = slot.nics().getOrDefault(appliance, new Nic("DEVICE", Nic.Use.SHARED));
         Optional<String> master = nicOf(slot, appliance, nics).map(port -> topmost(port.portOf(), nics));
@@ -102,8 +102,8 @@ public final class HostRules {
     }
 
     /**
-     * Reports NICs that would carry both kinds of interface. Linux cannot put macvlans and ipvlans on one NIC, so the
-     * second of two such interfaces would fail to start.
+     * Reports NICs that would carry both a macvlan and an ipvlan interface. Linux does not allow that, so the second
+     * interface would fail to start.
      */
     public static List<Reason> mixedKinds(GroupDefinition group, List<GroupDefinition> known, String appliance) {
         List<GroupDefinition> all = Stream.concat(

@@ -8,9 +8,9 @@ import sfo.protocol.control.Views.DossierView;
 import sfo.protocol.control.Views.EvidenceView;
 
 /**
- * Builds the liveness report: decides from each channel's evidence whether an appliance is down. UNREACHABLE alone
- * proves nothing. A fence device that reports the power as off proves that the appliance is down, as does silence on a
- * working channel. A single response outweighs both.
+ * Builds the liveness report: decides from each channel's evidence whether an appliance is down. The cluster's
+ * UNREACHABLE status alone proves nothing. A fence device that reports the power as off proves that the appliance is
+ * down, as does silence on a working channel. A single response outweighs both.
  */
 public final class LivenessRules {
     /**
@@ -67,10 +67,10 @@ public final class LivenessRules {
     }
 
     /**
-     * Whether other members heard an appliance after this one last did.
+     * Whether other members have heard from a peer more recently than this appliance has.
      *
-     * @param told its last response that they relayed
-     * @param word its last direct response
+     * @param told the peer's last response that other members relayed
+     * @param word the peer's last direct response
      */
     public static boolean isHeardElsewhere(Optional<PeerResponse> told, Optional<PeerResponse> word) {
         return told.filter(sign -> word.filter(w -> !sign.isAfter(w.nanos())).isEmpty())

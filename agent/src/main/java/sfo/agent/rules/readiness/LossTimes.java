@@ -13,7 +13,7 @@ import sfo.protocol.model.Timings;
  * When replication to this appliance stopped. A mirror records only the wall-clock time, so each loss is also dated on
  * the monotonic clock when it is first reported.
  *
- * @param nanos by the recorded time of each loss, the same moment on the monotonic clock
+ * @param nanos maps the wall-clock time of each loss to the same moment on the monotonic clock
  * @param beforeBoot whether a loss dates from an earlier boot
  */
 public record LossTimes(Map<Instant, Long> nanos, boolean beforeBoot) {
@@ -38,8 +38,8 @@ public record LossTimes(Map<Instant, Long> nanos, boolean beforeBoot) {
     }
 
     /**
-     * Whether the losses can be compared with a probe that began at {@code probedAt} (ADR 0006). After a reboot, or
-     * after the clock was set back, an old loss could look recent.
+     * Whether the times at which replication stopped can be compared with a probe that began at {@code probedAt}
+     * (ADR 0006). After a reboot, or after the clock was set back, an old loss could look recent.
      */
     public boolean areTrustworthy(Instant probedAt, Instant wall, long now) {
         return !beforeBoot
@@ -51,7 +51,7 @@ public record LossTimes(Map<Instant, Long> nanos, boolean beforeBoot) {
                 });
     }
 
-    /** Makes the same check for mirror states that have just been read. */
+    /** Whether the loss times in freshly read mirror states can be compared with the probe's time. */
     public static boolean areTrustworthy(Collection<MirrorState> mirrors, Instant probedAt, Instant wall) {
         return NONE.updated(mirrors, wall, 0).areTrustworthy(probedAt, wall, 0);
     }

@@ -16,7 +16,10 @@ import sfo.protocol.model.Volume;
 public final class MaintenanceRules {
     private MaintenanceRules() {}
 
-    /** Why no planned operation may make {@code member} the active appliance or the home; empty if it may. */
+    /**
+     * Refuses a planned operation that would make {@code member} the active appliance or the home while it is in
+     * maintenance.
+     */
     public static List<Reason> barred(GroupDefinition group, String member) {
         return group.maintenance().contains(member) ? List.of(inMaintenance(member, Weight.BLOCKS, "")) : List.of();
     }
@@ -40,7 +43,10 @@ public final class MaintenanceRules {
                 "when the work is finished, run: sfo maintenance off " + member);
     }
 
-    /** Where the group may go when {@code leaving} enters maintenance: spares last, the home first, then in the order of the members. */
+    /**
+     * The members that can receive the group when {@code leaving} enters maintenance, best first. Spares come last.
+     * Otherwise the home is preferred, followed by the other members in their defined order.
+     */
     public static List<String> destinations(GroupDefinition group, String leaving) {
         return group.members().stream()
                 .filter(member ->
@@ -49,7 +55,7 @@ public final class MaintenanceRules {
                 .toList();
     }
 
-    /** The settings that stop the group's clients while {@code member} is down, although it is only a standby. */
+    /** Warns of settings that would interrupt clients while {@code member} is down, even if it is only a standby. */
     public static List<Reason> outages(GroupDefinition group, String member) {
         List<Reason> reasons = new ArrayList<>();
         if (group.gated() && group.voters().size() == 2) {
@@ -68,7 +74,7 @@ public final class MaintenanceRules {
         return reasons;
     }
 
-    /** A new group inherits the maintenance of its members from the existing groups. */
+    /** Puts each member of a new group into maintenance if it is in maintenance in any existing group. */
     public static GroupDefinition inherited(GroupDefinition created, List<GroupDefinition> existing) {
         GroupDefinition result = created;
         for (String member : created.members()) {

@@ -123,8 +123,8 @@ public final class Prerequisites {
     }
 
     /**
-     * Why the agent is too old to be a voter. Voters store the definition and pass it on, and an old one would drop the
-     * fields that it does not know.
+     * Why the agent is too old to be a voter. Voters store the definition and pass it on, and an old agent would drop
+     * the fields that it does not know.
      */
     public static Optional<Reason> toVote(GroupDefinition group, SurveyView survey) {
         return unknownFields(group, survey).map(what -> olderRelease(survey, what, Weight.BLOCKS));

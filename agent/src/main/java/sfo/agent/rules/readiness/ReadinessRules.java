@@ -32,7 +32,7 @@ public final class ReadinessRules {
      * @param mirrors the local replica of each volume
      * @param said the mirror states that the failed appliance last reported while serving
      * @param lastSign the failed appliance's last response on any channel
-     * @param death when it was first found to be down after that response
+     * @param death when the failed appliance was first found to be down after that response
      * @param backup the problem with its newest config backup; empty if that is valid
      * @param devices this appliance's NICs
      * @param lacks the group's missing prerequisites on this appliance
@@ -233,8 +233,9 @@ public final class ReadinessRules {
     }
 
     /**
-     * A replica is up to date if its primary stopped when replication did, or if nothing was served after a clean stop. That
-     * needs proof: a silent primary may have continued standalone (ADR 0006).
+     * Assesses a replica whose replication has stopped. It is up to date if the primary went down at the same time, or
+     * if nothing was served after a clean stop. This must be proved, because a silent primary may have continued
+     * standalone (ADR 0006).
      */
     private static List<Reason> lost(Input in, Volume volume, MirrorState state, String check) {
         boolean saidAlone = in.said().stream()
@@ -267,7 +268,7 @@ public final class ReadinessRules {
      * The reasons why the liveness report does not permit a failover. A shared disk without a reservation also requires
      * that the peer is powered off.
      *
-     * @param unguarded by volume, why its shared disk cannot block the peer's writes
+     * @param unguarded why each volume's shared disk cannot block the peer's writes
      */
     public static List<Reason> dossier(GroupDefinition group, DossierView dossier, Map<String, String> unguarded) {
         List<Reason> reasons = new ArrayList<>();

@@ -11,7 +11,7 @@ import sfo.protocol.model.ReasonCode;
 public final class ReleaseRules {
     private static final Predicate<Reason> FORCEABLE =
             ReasonCode.anyOf(ReasonCode.MOUNT_BUSY, ReasonCode.WOULD_GO_OFFLINE);
-    /** Findings that do not block the handover of a group that is already failing. */
+    /** Findings that are only warnings if the group is already failing. */
     private static final Predicate<Reason> PRECAUTIONS =
             FORCEABLE.or(ReasonCode.anyOf(ReasonCode.GATEWAY_SILENT, ReasonCode.LOOK_FAILED));
 
@@ -24,7 +24,9 @@ public final class ReleaseRules {
                 .isPresent();
     }
 
-    /** Turns the findings that do not refuse this handover into warnings. */
+    /**
+     * Downgrades findings to warnings where {@code --force} or an already failing group permits the handover anyway.
+     */
     public static List<Reason> weighed(List<Reason> findings, boolean force, boolean failing) {
         return findings.stream()
                 .map(finding -> {

@@ -17,8 +17,8 @@ public final class ReplicaRules {
     private ReplicaRules() {}
 
     /**
-     * The members that have not yet reported the volume as up to date on the primary's current link. A shared disk can have
-     * several.
+     * The members that have not yet reported the volume as up to date on the primary's current link. With a shared
+     * disk, there can be several such members.
      *
      * @param reported the states in each member's last heartbeat
      */
@@ -80,8 +80,9 @@ public final class ReplicaRules {
     }
 
     /**
-     * The finding for a standby that missed the active appliance's last heartbeat. After a failed handover, that
-     * appliance serves under a new claim without its mirror, and the heartbeat may have said so.
+     * Reports a replica as possibly behind if it was written under an older claim. Used when the standby has missed the
+     * active appliance's last heartbeat. That heartbeat may have announced that the active appliance is serving without
+     * its mirror under a new claim, as it does after a failed handover.
      */
     public static Optional<Reason> superseded(GroupDefinition group, Claim claim, List<MirrorState> own) {
         return own.stream()
@@ -118,7 +119,10 @@ public final class ReplicaRules {
                 : Optional.empty();
     }
 
-    /** Whether the first release could destroy data as this member: it overwrites any device, and trusts an asynchronous replica. */
+    /**
+     * Whether this member could destroy data if it ran the product's first release. That release overwrites any backing
+     * device, and treats an asynchronous replica as up to date.
+     */
     public static boolean needsSafeguards(Volume volume, String member) {
         return volume.mirrorsAsynchronously()
                 || (volume.kind() instanceof VolumeKind.BuiltIn

@@ -26,8 +26,8 @@ public final class SpareRules {
     }
 
     /**
-     * Why a failover to a spare is refused. A spare that was the standby once still has a complete older copy. It may serve
-     * that, at a loss, only if the standby cannot take over.
+     * Why a failover to a spare is refused. A spare that used to be the standby still has a complete but older copy.
+     * Serving that copy loses writes, so it is allowed only if the standby cannot take over.
      *
      * @param beats the last heartbeats of the members that respond
      */
@@ -60,7 +60,10 @@ public final class SpareRules {
                         .anyMatch(state -> state.volume().equals(volume.name()) && !INCOMPLETE.contains(state.sync())));
     }
 
-    /** The findings of a failover's checks on a spare. Omits those about its replicas if it cannot take over anyway. */
+    /**
+     * The findings for a failover to a spare. If the spare cannot take over anyway, findings about its replicas are
+     * omitted.
+     */
     public static List<Reason> with(Optional<Reason> spare, List<Reason> found) {
         boolean blocks =
                 spare.filter(reason -> reason.weight() == Weight.BLOCKS).isPresent();
@@ -84,7 +87,7 @@ public final class SpareRules {
                 .findFirst();
     }
 
-    /** The faults of the members' replicas. Those of a spare do not stand in the way of a failover. */
+    /** The faults of the members' replicas. Faults on a spare are only warnings. */
     public static List<Reason> unusable(GroupDefinition group, Map<String, List<MirrorState>> reported) {
         return new TreeMap<>(reported)
                 .entrySet().stream()

@@ -181,7 +181,7 @@ public final class UndoRules {
         return reasons;
     }
 
-    /** The order in which an undo replays the inverses. */
+    /** The plan with its steps reversed, which is the order in which an undo reverts them. */
     public static Plan reversed(Plan plan) {
         List<Step> steps = new ArrayList<>(plan.steps());
         Collections.reverse(steps);

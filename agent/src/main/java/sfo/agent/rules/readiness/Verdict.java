@@ -2,7 +2,7 @@ package sfo.agent.rules.readiness;
 
 import sfo.protocol.control.Views.DossierView;
 
-/** The conclusion of a liveness report. The names are the report's stored and sent form. */
+/** The conclusion of a liveness report. The constant names appear in stored and transmitted reports. */
 public enum Verdict {
     ALIVE,
     DEAD,

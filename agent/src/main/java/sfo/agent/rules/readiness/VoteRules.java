@@ -17,7 +17,7 @@ public final class VoteRules {
 
     private VoteRules() {}
 
-    /** Why the definition leaves the group under the timing rule; empty if it allows the vote. */
+    /** What the group lacks to use the replica vote, such as "three voters"; empty if it can use the vote. */
     public static Optional<String> against(GroupDefinition group) {
         if (group.electorates().stream().anyMatch(voters -> voters.size() < 3)) {
             return Optional.of("three voters");
@@ -54,8 +54,8 @@ public final class VoteRules {
                 || switch (basis) {
                     case TIMING -> !record.enforced();
                     case RECORD -> false;
-                    // This voter has no record from the receiver, so it was not part of any majority that let the
-                    // receiver write alone.
+                    // The voter's record was issued by the giver (the candidate), not by the handover's receiver. So
+                    // this voter has not helped to let the receiver write without its replica.
                     case HANDOVER -> record.claim().appliance().equals(candidate);
                 };
     }

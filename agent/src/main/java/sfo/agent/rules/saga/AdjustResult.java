@@ -9,7 +9,7 @@ package sfo.agent.rules.saga;
 public record AdjustResult(String error, boolean rollbackFailed) {
     public static final AdjustResult APPLIED = of("");
 
-    /** Applied if {@code error} is empty; otherwise the resources are as before. */
+    /** A success if {@code error} is empty; otherwise a failure that left the resources unchanged. */
     public static AdjustResult of(String error) {
         return new AdjustResult(error, false);
     }

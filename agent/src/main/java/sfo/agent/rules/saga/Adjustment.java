@@ -47,8 +47,8 @@ public record Adjustment(List<Step> apply, List<Step> revert) {
     }
 
     /**
-     * Ignores differences that need no new apply. For example, a new list of connections must not reset current
-     * clients.
+     * Whether the resources are equivalent, so that the step need not run again. For example, a changed list of
+     * connections is ignored, because running the step again would reset current clients.
      */
     private static boolean isSame(Resource old, Resource now) {
         if (old instanceof OpenInterface was && now instanceof OpenInterface is) {

@@ -13,7 +13,7 @@ import sfo.protocol.plan.Step;
 public final class PlanVariants {
     private PlanVariants() {}
 
-    /** The plan for a group that is served although its router is down. */
+    /** Adapts the plan so that the group is served even if its gateway does not respond. */
     public static Plan withFallback(Plan plan, Fallback fallback) {
         return changed(
                 plan,
@@ -40,7 +40,7 @@ public final class PlanVariants {
                         : resource);
     }
 
-    /** The plan that resets these client connections when it opens. */
+    /** Adapts the plan to reset these client connections when the failover interfaces come up. */
     public static Plan resetting(Plan plan, List<String> connections) {
         return changed(
                 plan,

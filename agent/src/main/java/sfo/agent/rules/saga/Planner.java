@@ -119,8 +119,7 @@ public final class Planner {
             add(steps, "open." + slot.slot(), Phase.OPEN, open, raised, 10_000);
         }
         if (!in.group().services().isEmpty()) {
-            // Auto-services depend only on the mounts, so they delay neither the opening nor the closing of an
-            // interface.
+            // Auto-services depend only on the mounts, so they do not delay bringing an interface up or down.
             Resource services = new Resource.AutoServices(group, in.group().services());
             steps.add(new Step("services.auto", Phase.SERVICES, services, mounted, 10_000, false));
         }
@@ -128,8 +127,9 @@ public final class Planner {
     }
 
     /**
-     * Whether a step may be inspected before its saga begins. That includes the duplicate-address check, which takes longer
-     * than all other steps together, unless it has to bring up a spare NIC.
+     * Whether a step may be inspected before its saga begins. This is allowed for the duplicate-address check, because
+     * it takes longer than all other steps together. The exception is a check on a spare NIC, which would have to bring
+     * that NIC up.
      */
     public static boolean mayInspectAhead(Step step) {
         return !step.resource().isProof()
@@ -140,7 +140,8 @@ public final class Planner {
     }
 
     /**
-     * The plan for a former owner that may still be running. Each shared disk must then block that appliance's writes.
+     * Adapts the plan for the case that the former owner may still be running. Each shared disk must then block that
+     * appliance's writes.
      */
     public static Plan guarded(Plan plan) {
         List<Step> steps = plan.steps().stream()
@@ -217,7 +218,10 @@ public final class Planner {
                 : new Resource.MountedVolume(group, volume, mountPoint, claim);
     }
 
-    /** Adds the servers and their verification. Returns the ids of the steps that must precede the opening. */
+    /**
+     * Adds the servers and their verification. Returns the ids of the steps that must finish before the failover
+     * interfaces come up.
+     */
     private static List<String> servers(Input in, List<String> base, List<String> units, List<Step> steps) {
         if (in.group().volumes().isEmpty()) {
             return List.of();
@@ -230,7 +234,8 @@ public final class Planner {
         List<Share> nfs = of(in, Share.Protocol.NFS);
         String address = in.group().interfaces().get(0).addresses().get(0).host();
         Optional<ServerSettings> settings = Optional.of(in.group().serverSettings());
-        // Verify each server as soon as it runs, because that takes as long as starting another server.
+        // Verify each server as soon as it runs, without waiting for the other servers. A verification takes as long as
+        // a server start.
         if (!smb.isEmpty()) {
             Resource server = new Resource.SmbServer(
                     group, smb, mounts, state, in.group().domain(), settings, MixedShares.among(smb, nfs));
@@ -308,7 +313,10 @@ public final class Planner {
         return Objects.requireNonNull(in.mountPoints().get(volume), () -> "no mount point for volume " + volume);
     }
 
-    /** Applies the operator's MAC address to the first interface only, because two interfaces cannot share one. */
+    /**
+     * Applies the operator's MAC address to the first interface only, because two interfaces cannot have the same MAC
+     * address.
+     */
     private static FailoverInterface made(Input in, FailoverInterface slot) {
         boolean first = slot.slot().equals(in.group().interfaces().get(0).slot());
         return first ? in.mac().map(mac -> given(slot, mac)).orElse(slot) : slot;
@@ -337,9 +345,10 @@ public final class Planner {
     }
 
     /**
-     * The plan of a group that was received in a handover, as it is reverted for the next one. Reverting a mirror step
-     * would disconnect the replica before the volume is demoted, and only a demotion with a running mirror leaves both
-     * copies provably equal. Applying the step again, after an abandoned handover, would use a stale target.
+     * Removes the mirror steps that a handover added to the plan, so that they are never reverted or repeated.
+     * Reverting a mirror step would disconnect the replica before the volume is demoted, and the two copies are
+     * provably equal only if the mirror runs during the demotion. Repeating the step after an abandoned handover would
+     * use a stale target.
      */
     public static Plan withoutMirrorSteps(Plan plan) {
         if (plan.steps().stream().noneMatch(Planner::isMirror)) {

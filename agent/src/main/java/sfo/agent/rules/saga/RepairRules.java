@@ -17,7 +17,7 @@ import sfo.protocol.plan.Step;
 /**
  * Decides what to repair after the active appliance probes its resources. A server that has exited leaves the failover
  * IP answering without a service behind it (I6), so it is restarted. An interface that was lost with its NIC is
- * restored. Faults that the health probes find have their own sequences.
+ * restored. Faults that the health probes find are handled separately, by {@code repair}.
  */
 public final class RepairRules {
     private RepairRules() {}
@@ -33,8 +33,8 @@ public final class RepairRules {
     }
 
     /**
-     * The steps to apply again. A step must fail two probes in a row, because one can be wrong on a busy host. Nothing
-     * is repaired if an underlying resource, such as a volume, is missing.
+     * The steps to apply again. A step must fail two probes in a row, because a single probe can be wrong on a busy
+     * host. Nothing is repaired if an underlying resource, such as a volume, is missing.
      *
      * @param missing the steps that failed this probe
      * @param before the steps that failed the previous probe
@@ -53,8 +53,8 @@ public final class RepairRules {
     }
 
     /**
-     * The servers among {@code broken}, then all steps of each broken interface. These begin with the duplicate-address
-     * check, because another appliance may have taken over while the interface was gone.
+     * Orders the repair: first the broken servers, then all steps of each broken interface. An interface's steps begin
+     * with the duplicate-address check, because another appliance may have taken over while the interface was gone.
      */
     public static List<Step> inRepairOrder(List<Step> broken, Plan plan) {
         List<String> slots =

@@ -28,7 +28,9 @@ public sealed interface SagaEffect {
     /** Check that the completed steps are still in effect; {@link SagaInput.Checked} answers. */
     record Check(List<Step> done) implements SagaEffect {}
 
-    /** Change what is served to the plan whose intent is stored; {@link SagaInput.AdjustOver} answers. */
+    /**
+     * Change the served resources to match the new plan that the saga has stored; {@link SagaInput.AdjustOver} answers.
+     */
     record Adjust() implements SagaEffect {}
 
     /** Restore the previous plan; {@link SagaInput.AdjustOver} answers with {@code why}. */

@@ -16,7 +16,7 @@ public sealed interface SagaInput extends SagaRequest {
     record Open(SagaEvent.Opened event) implements SagaInput {}
 
     /**
-     * Recovery has completed, after a start or, if {@code again}, after a journal failure.
+     * The saga's journal has been replayed. {@code again} is true after a journal failure, and false after a start.
      *
      * @param sameBoot whether the host has not rebooted since the saga began
      * @param repaired the time of a journal repair that may have lost events
@@ -59,7 +59,10 @@ public sealed interface SagaInput extends SagaRequest {
 
     record HandedOver(boolean opened, String why) implements SagaInput {}
 
-    /** Changes the served resources to {@code plan}. {@code before} is the prior state of those that it adds. */
+    /**
+     * Changes the served resources to {@code plan}. {@code before} is the prior state of the resources that the plan
+     * adds.
+     */
     record AdjustPrepared(Plan plan, Map<String, Facts> before, String error) implements SagaInput {}
 
     record AdjustOver(AdjustResult result) implements SagaInput {}

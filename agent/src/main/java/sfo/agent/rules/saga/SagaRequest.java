@@ -11,7 +11,10 @@ import sfo.protocol.model.Fault;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
 
-/** What a group's member asks of a saga. A {@link SagaInput} goes to the saga's rules as it is; the others need the actor's help. */
+/**
+ * A request from a group's member to a saga. A {@link SagaInput} is passed directly to the saga's rules. The saga's
+ * actor handles the other requests.
+ */
 public sealed interface SagaRequest
         permits SagaInput,
                 SagaRequest.Open,
@@ -46,7 +49,7 @@ public sealed interface SagaRequest
      */
     record Prepare(Plan plan, long afterMillis) implements SagaRequest {}
 
-    /** Changes what is served to another plan under the same claim. */
+    /** Changes the served resources to match a new plan, under the same claim. */
     record Adjust(String id, Plan plan) implements SagaRequest {}
 
     /** Reports the served resources that are not in place. */

@@ -328,8 +328,8 @@ public final class SagaRules {
     }
 
     /**
-     * Whether clients may finish their requests before this step is reverted. Only a planned handover has time for that:
-     * this appliance still owns the group, and can serve it.
+     * Whether clients may finish their requests before this step is reverted. Only a planned handover has time to wait
+     * for them, because this appliance still owns the group and can serve it.
      *
      * @param latest the latest request to revert that this agent process has received
      */

@@ -21,7 +21,7 @@ import sfo.protocol.plan.Step;
  * @param millis the duration of the step's last action, by step id
  * @param attempts how often the step's inverse failed, by step id
  * @param back whether the saga is running the inverses
- * @param wasOpen whether an interface was, or may have been, open when the saga turned back, so that clients may have
+ * @param wasOpen whether an interface may have been up when the saga began to revert its steps; if so, clients may have
  *     written data
  * @param evicted the local processes and mounts that were ended because they held a volume
  */
@@ -123,8 +123,8 @@ public record SagaState(
     }
 
     /**
-     * Whether a reboot or a failed failover turned the saga back after clients may have written. The resources are
-     * stopped, but this appliance must keep its claim, because no other has those writes.
+     * Whether the saga was rolled back by a reboot or a failed failover after clients may have written data. The
+     * resources are stopped, but this appliance must keep its claim, because no other appliance has those writes.
      */
     public boolean lostWhileOpen(String boot) {
         SagaEvent.Opened o = opened.orElseThrow();
@@ -136,7 +136,10 @@ public record SagaState(
         return opened.filter(o -> o.boot().equals(boot)).isPresent();
     }
 
-    /** Whether opening requires a valid permit. A saga that has already been open can reopen without one. */
+    /**
+     * Whether bringing up the interfaces requires a valid handover permit. No permit is needed if this saga has had
+     * them up before.
+     */
     public boolean needsPermit() {
         return opened.orElseThrow().kind() == SagaEvent.Kind.HAND_OVER && !wasOpen;
     }

@@ -45,8 +45,8 @@ public final class SagaViews {
     }
 
     /**
-     * Whether the saga was continued after it served. A saga that runs forward has a {@code why} only after its undo
-     * was given up.
+     * Whether the saga ran again after it had started serving the group. On a saga that runs forward, a non-empty
+     * {@code why} shows this, because it is set only when an undo is abandoned.
      */
     private static boolean reopened(SagaState state) {
         return state.undo().isEmpty()
@@ -63,7 +63,10 @@ public final class SagaViews {
         return state.undo().isPresent() ? kind + ", " + state.handOverWord() : kind;
     }
 
-    /** A move continues the saga that brought the group here, so its operator and reason are appended. */
+    /**
+     * The reason shown for the saga. A move reuses the saga that brought the group here, so the move's operator and
+     * reason are appended to the original reason.
+     */
     private static String reason(SagaState state) {
         String first = state.opened().orElseThrow().reason();
         return state.undo()

@@ -70,7 +70,8 @@ public final class OverdueRules {
     }
 
     /**
-     * The service's time zone, or UTC if it is unknown here. Such a service never runs, but must still become overdue.
+     * The service's time zone, or UTC if this host does not know that zone. A service with an unknown zone never runs,
+     * but must still become overdue.
      */
     static String knownZone(AutoService service) {
         try {
@@ -121,8 +122,8 @@ public final class OverdueRules {
     }
 
     /**
-     * The command to suggest for an idle service. If an unfinished restore blocked the last run, it would block
-     * another, so suggest the history, which says how to end the restore.
+     * The command to suggest for an idle service. If an unfinished restore blocked the last run, it would block a
+     * manual run too. In that case, suggest the history, which says how to end the restore.
      */
     private static String whileIdle(ServiceView view) {
         return view.runs().stream().limit(1).anyMatch(run -> run.code().equals(ReasonCode.VOLUME_BUSY.code()))

@@ -39,7 +39,9 @@ public record SnapshotCosts(GroupDefinition group, AutoService service) {
         return !AutoRules.hasChecksums(volume());
     }
 
-    /** @param spaces by member; one that did not report is missing */
+    /**
+     * @param spaces the space that each member reported, by member name; a member that did not report has no entry
+     */
     public String describe(Map<String, List<ImageSpace>> spaces) {
         Volume volume = volume();
         if (!usesImages()) {
@@ -144,8 +146,8 @@ public record SnapshotCosts(GroupDefinition group, AutoService service) {
     }
 
     /**
-     * The bytes that the service's images will add, as a double because the product can overflow. Copies include
-     * the blocks of deleted files, so they approach the volume's size however little of it is in use.
+     * The bytes that the service's images will add, as a double because the multiplication could overflow a long.
+     * Copies include the blocks of deleted files, so they approach the volume's size however little of it is in use.
      */
     private double growth(AutoService of, ImageSpace space) {
         double images = Math.max(0, kept(of) - stored(of, space));
