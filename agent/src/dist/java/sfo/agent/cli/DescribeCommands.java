@@ -16,12 +16,13 @@ final class DescribeCommands {
     public static void main(String[] args) throws IOException {
         Path out = Path.of(args[0]);
         CommandLine sfo = CommandRunner.tree(80, subcommand -> {});
-        // The launcher runs the demo as a separate program, so the tree has only a placeholder without options.
+        // Replace the demo's placeholder, which has no options, with the real command. The command tree has only a
+        // placeholder because the launcher runs the demo as a separate program.
         CommandSpec root = sfo.getCommandSpec();
         root.removeSubcommand("demo");
         root.addSubcommand("demo", new CommandLine(Demo.class).setCommandName("demo"));
 
-        // The completion file is sourced, never executed.
+        // Remove the #! line, because the completion file is sourced, never executed.
         Files.writeString(
                 out.resolve("completion"), AutoComplete.bash("sfo", sfo).replaceFirst("^#!.*\n", ""));
         System.exit(ManPageGenerator.generateManPage(out.resolve("adoc").toFile(), null, new boolean[0], false, root));

@@ -3,7 +3,10 @@ package sfo.agent.cli;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Rewrites NMC command syntax and {@code --version} to the equivalent subcommand. Has no side effects. */
+/**
+ * Rewrites Nexenta Management Console (NMC) syntax and {@code --version} to the equivalent subcommand. Has no side
+ * effects.
+ */
 final class Aliases {
     /**
      * A rewrite rule. {@code NAME} matches one argument other than an option, and trailing arguments are kept. The

@@ -20,7 +20,9 @@ import sfo.protocol.control.Views;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Reason;
 
-/** {@code sfo apply}. It runs the commands that an operator would type, so each step has their checks and rollback. */
+/**
+ * {@code sfo apply}. Each step runs the command that an operator would type, with that command's checks and rollback.
+ */
 @Command(
         name = "apply",
         description = {

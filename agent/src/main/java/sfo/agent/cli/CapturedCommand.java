@@ -14,7 +14,8 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 
 /**
- * The result of a command run for another user interface. The caller must validate the arguments.
+ * The result of a command that was run for a user interface other than the terminal. The caller must validate the
+ * arguments.
  *
  * @param output what a terminal would have shown
  */

@@ -14,7 +14,7 @@ final class CapturedConsole implements Console {
     private final CompletionStage<Void> gone;
     private final Optional<Console> files;
 
-    /** @param files the console whose files the command reads; empty if it may read none */
+    /** @param files the console through which the command reads files; empty to deny all file access */
     CapturedConsole(int width, CompletionStage<Void> gone, Optional<Console> files) {
         this.width = width;
         this.gone = gone;

@@ -13,11 +13,14 @@ import sfo.agent.operations.Operations;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.peer.ForwardedCommand;
 
-/** Runs the commands that other members forward. This agent decides which commands those may be, not the caller. */
+/**
+ * Runs the commands that other members forward. This agent checks for itself that each command is allowed, instead of
+ * trusting the caller.
+ */
 public final class ForwardedCommands {
     static final int MAX_FILE_BYTES = 8 << 20;
 
-    /** A request can carry one file as Base64. */
+    /** Large enough for a request that carries one Base64-encoded file. */
     public static final int MAX_REQUEST_BYTES = 2 * MAX_FILE_BYTES;
 
     private static final Logger LOG = LoggerFactory.getLogger(ForwardedCommands.class);

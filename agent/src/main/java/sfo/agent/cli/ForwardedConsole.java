@@ -33,7 +33,10 @@ final class ForwardedConsole implements Console {
     /** The longest wait for events. It is short because each request occupies one of the hello port's few threads. */
     private static final Duration POLL = Duration.ofMillis(300);
 
-    /** How long the caller may be silent. It sends nothing during a prompt, which may stay open for ten minutes. */
+    /**
+     * How long the forwarding agent may be silent. That agent sends nothing during a prompt, which can stay open for
+     * ten minutes.
+     */
     private static final Duration SILENCE = Duration.ofMinutes(11);
 
     final ForwardedCommand.Start start;
@@ -46,7 +49,7 @@ final class ForwardedConsole implements Console {
     private Call silence = Call.within(SILENCE);
     private Optional<Reply> reply = Optional.empty();
 
-    /** @param copies a new directory for the operator's files, in which each has its full path */
+    /** @param copies a new directory for copies of the operator's files, each stored under its full original path */
     ForwardedConsole(ForwardedCommand.Start start, Path copies) {
         this.start = start;
         this.copies = copies;
@@ -89,7 +92,7 @@ final class ForwardedConsole implements Console {
         notifyAll();
     }
 
-    /** Removes the copies, which may be secrets, before the operator learns that the command has ended. */
+    /** Deletes the copies of the operator's files, which may contain secrets, and then reports the exit code. */
     void end(int exit) {
         if (Files.exists(copies)) {
             try (Stream<Path> tree = Files.walk(copies)) {

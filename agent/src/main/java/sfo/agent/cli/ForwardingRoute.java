@@ -89,7 +89,7 @@ final class ForwardingRoute {
             Optional<String> appliance = parsed.commandSpec().name().equals("apply")
                     ? StandaloneFile.read(session.console.file(names.get(0)), file -> forFile(file, status))
                     : active(group -> isNamed(group, parsed.commandSpec().qualifiedName(), names), status);
-            // Do not forward to an appliance that is down. Some changes can then be made on the standby.
+            // Do not forward to an appliance that is down. While it is down, the standby accepts some changes itself.
             return appliance.filter(name -> status.members().stream()
                     .anyMatch(member ->
                             member.appliance().equals(name) && !member.self() && !SILENT.contains(member.state())));
@@ -113,7 +113,7 @@ final class ForwardingRoute {
                                         .findFirst()));
     }
 
-    /** Some commands accept the name of a service or a volume without its group. */
+    /** Whether the arguments refer to this group. Some commands name only a service or a volume, without its group. */
     private static boolean isNamed(GroupDefinition group, String command, List<String> names) {
         if (names.isEmpty()) {
             return true;
@@ -128,7 +128,8 @@ final class ForwardingRoute {
     }
 
     /**
-     * The active appliance of the matching group; empty unless exactly one matches and this appliance is its member.
+     * The active appliance of the matching group. Empty unless exactly one group matches and this appliance is a member
+     * of that group.
      */
     private static Optional<String> active(Predicate<GroupDefinition> named, Views.StatusView status) {
         List<Views.GroupView> groups = status.groups().stream()

@@ -15,8 +15,8 @@ import sfo.agent.cli.command.Console;
 import sfo.agent.operations.Operations;
 
 /**
- * The main class of {@code sfo init}, {@code sfo join} and, if no agent answers, {@code sfo support-bundle}. It is also
- * their console: this process's standard streams.
+ * The main class of {@code sfo init}, {@code sfo join} and, if no agent answers, {@code sfo support-bundle}. It also
+ * implements their console, using this process's standard streams.
  */
 public final class LocalCommands implements Console {
     private final BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));

@@ -12,7 +12,10 @@ import sfo.agent.operations.Operations;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.peer.RemoteCommand;
 
-/** Runs a command for {@code sfo switch group}. The agent that runs it decides what is allowed, not the caller. */
+/**
+ * Runs a command for {@code sfo switch group}. This agent checks for itself that the command is allowed, instead of
+ * trusting the caller.
+ */
 public final class ReadOnlyCommands {
     /** The allowed commands. They change nothing, end by themselves, and have no argument that names a file. */
     static final List<String> ALLOWED = List.of(

@@ -286,8 +286,8 @@ final class RestoreCommand extends Subcommand {
     }
 
     /**
-     * The rsync copies that the restored group keeps up to date. There are none if the group has a new address, because
-     * the original may still be running and updating them.
+     * The rsync copies that the restored group takes over and keeps up to date. Empty if the group has a new address,
+     * because the original group may still be running and updating the copies.
      */
     private List<SiteCopies.Copy> takenOver(Source source, GroupDefinition planned) {
         boolean replacesOriginal = !disableJobs

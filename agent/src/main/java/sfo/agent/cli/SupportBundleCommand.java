@@ -27,7 +27,10 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.peer.RemoteCommand;
 
-/** {@code sfo support-bundle}. It runs in the agent; if none answers, the launcher runs it in a process of its own. */
+/**
+ * {@code sfo support-bundle}. It normally runs in the agent. If no agent answers, the launcher runs it in a separate
+ * process.
+ */
 @Command(
         name = "support-bundle",
         description = {

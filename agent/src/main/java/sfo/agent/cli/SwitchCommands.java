@@ -40,7 +40,7 @@ final class SwitchCommands extends CommandGroup {
     record MemberAnswer(
             String appliance, Outcome outcome, int exit, Optional<JsonNode> result, String output, String error) {}
 
-    /** Leaves the options of the inner command to that command. */
+    /** Treats unknown options as positional arguments, so that they are passed on to the inner command. */
     static final class PassOptions implements CommandLine.IModelTransformer {
         @Override
         public CommandLine.Model.CommandSpec transform(CommandLine.Model.CommandSpec spec) {

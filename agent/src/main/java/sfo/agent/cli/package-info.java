@@ -1,6 +1,6 @@
 /**
- * The entry points of {@code sfo}, and the subcommands that need the whole command tree or no agent. The others are in
- * one package per noun. Subcommands parse arguments, ask questions and call the operations.
+ * The entry points of {@code sfo}, and the subcommands that need the whole command tree or run without an agent. The
+ * other subcommands are in subpackages by topic. Subcommands parse arguments, prompt the user and call the operations.
  */
 @NullMarked
 package sfo.agent.cli;

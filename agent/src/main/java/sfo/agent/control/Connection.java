@@ -183,7 +183,7 @@ final class Connection {
         }
     }
 
-    /** The user that the kernel reports, followed by the unverified sudo user that the client names. */
+    /** Returns the user name that the kernel reports. If the client names a sudo user, appends that name unverified. */
     private String named(Frame sent) {
         String sudo = sent.text(Frame.SUDO, "");
         return sudo.matches("[A-Za-z0-9._-]{1,32}") ? user + " (sudo by " + sudo + ")" : user;
@@ -231,7 +231,7 @@ final class Connection {
         return channel.isOpen() && !lastFrame;
     }
 
-    /** Rechecks at least once a second, so that the condition may depend on the clock. */
+    /** Waits while the condition is true. Rechecks it at least once a second, so it can include a deadline. */
     private synchronized void waitWhile(BooleanSupplier condition) {
         try {
             while (condition.getAsBoolean()) {
@@ -328,7 +328,9 @@ final class Connection {
         gone.complete(null);
     }
 
-    /** Waits on the command's thread; empty if the operator's input has ended. */
+    /**
+     * Sends a prompt and blocks the command's thread until the answer arrives; empty if the operator's input has ended.
+     */
     Optional<String> ask(Frame question) {
         synchronized (this) {
             asking = true;

@@ -22,7 +22,7 @@ import sfo.protocol.peer.ForwardedCommand;
 import sfo.protocol.peer.RemoteCommand;
 import sfo.protocol.peer.SnapshotRequest;
 
-/** Runs the control socket outside the actor system, so that clients get a response while it restarts. */
+/** Runs the control socket outside the actor system, so that clients get a response during an actor system restart. */
 public final class ControlPart implements Part {
     private static final Duration START = Duration.ofSeconds(8);
 

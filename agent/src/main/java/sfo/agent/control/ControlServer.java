@@ -47,11 +47,12 @@ public final class ControlServer implements AutoCloseable {
     /**
      * Limits on the resources that clients can use.
      *
-     * @param connections the maximum number; a further client replaces one that has sent no request, or is refused
+     * @param connections the maximum number of connections. At the limit, a new client replaces a client that has not
+     *     sent a request; if all have, the new client is refused
      * @param lineBytes the maximum length of an incoming line
      * @param outBytes how much output is buffered before the command blocks
      * @param request the timeout for receiving the request
-     * @param stall the time after which a client that does not read its pending output is disconnected
+     * @param stall how long a client may leave its output unread before it is disconnected
      * @param answer the timeout for answering a prompt
      */
     public record Limits(
@@ -225,7 +226,10 @@ public final class ControlServer implements AutoCloseable {
         return silent.isPresent();
     }
 
-    /** Tries one write, which normally fits the empty socket buffer, and closes the connection. */
+    /**
+     * Sends a refusal and closes the connection. It writes only once, because the message normally fits in the empty
+     * socket buffer.
+     */
     private static void refuse(SocketChannel channel, ExitCode exit, String why) throws IOException {
         try (channel) {
             String frames = new Frame().with(Frame.ERR, "sfo: " + why + "\n").line() + "\n"

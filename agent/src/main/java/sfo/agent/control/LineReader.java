@@ -24,7 +24,7 @@ final class LineReader {
         this.most = most;
     }
 
-    /** The next whole line without its line feed; empty when the bytes are used up before one ends. */
+    /** Returns the next complete line without its line feed, or empty if more bytes are needed. */
     Optional<String> next(ByteBuffer bytes) throws TooLong {
         while (bytes.hasRemaining()) {
             byte b = bytes.get();

@@ -15,7 +15,7 @@ import sfo.agent.lab.Sfo;
 final class DemoPair {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final Duration START = Duration.ofMinutes(3);
-    /** A failover is refused if the peer responded a moment ago. */
+    /** How long to wait after a power cut, because a failover is refused if the peer responded a moment ago. */
     private static final Duration SILENCE = Duration.ofSeconds(1);
 
     private final Lab lab;

@@ -176,7 +176,7 @@ final class DemoScript {
         long begin = System.nanoTime();
         say.accept(appliance + "# sfo " + String.join(" ", words));
         String said = sfo.must(appliance, words);
-        // Progress updates can repeat a step's line.
+        // Drop duplicate lines, because progress updates can print a step more than once.
         said.lines()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty())

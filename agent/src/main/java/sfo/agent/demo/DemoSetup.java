@@ -24,7 +24,7 @@ final class DemoSetup {
 
         void install(List<String> packages) throws IOException;
 
-        /** Compiles the C libraries, unless the build has them. */
+        /** Compiles the C libraries if they are missing from this build. */
         void completeBuild() throws IOException;
     }
 

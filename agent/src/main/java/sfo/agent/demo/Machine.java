@@ -51,7 +51,9 @@ public final class Machine {
                         .toList();
     }
 
-    /** Adds the C libraries to a checkout that was built without a compiler. Agents that start afterwards have them. */
+    /**
+     * Compiles the C libraries if the checkout was built without a C compiler. Agents started afterwards can use them.
+     */
     static void completeBuild(Consumer<String> say) throws IOException {
         if (Bundled.isBuilt()) {
             return;

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Forwards TCP connections from a free port on this machine's 127.0.0.1 to a server in a lab. The port stays the same
- * while the server stops and starts; meanwhile, connections are closed at once.
+ * across server restarts. While the server is down, new connections are closed at once.
  */
 public final class Forwarder implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);

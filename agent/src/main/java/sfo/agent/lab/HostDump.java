@@ -68,7 +68,7 @@ public final class HostDump {
         mounts = new TreeSet<>(mounts.stream()
                 .map(m -> NAMESPACE.matcher(m).replaceAll("NUMBER"))
                 .toList());
-        // ip creates this mount with the first named namespace, and never removes it.
+        // Ignore the /run/netns mount, which ip creates with the first named namespace and never removes.
         mounts.removeIf(mount -> mount.startsWith("/run/netns "));
         // Ignore other programs' temporary mounts, which an appliance inherits from this machine at each boot.
         mounts.removeIf(mount -> isTemporary(mount) && !mount.startsWith(home.getParent() + "/"));
@@ -83,9 +83,7 @@ public final class HostDump {
         return dump;
     }
 
-    /**
-     * Whether the mount is another program's temporary one. Also checks /tmp, even if this JVM uses another directory.
-     */
+    /** Whether the mount is under /tmp or under this JVM's temporary directory, where other programs create mounts. */
     private static boolean isTemporary(String mount) {
         return mount.startsWith("/tmp/") || mount.startsWith(System.getProperty("java.io.tmpdir") + "/");
     }
@@ -119,8 +117,8 @@ public final class HostDump {
     }
 
     /**
-     * Whether the process is a daemon. The agent is not: it entered the namespace from outside, so its parent is not
-     * visible.
+     * Whether the process descends from process 1, as daemons do. The agent does not: it entered the PID namespace from
+     * outside, so its parent is not visible.
      */
     private static boolean isBelowInit(int process, Map<Integer, Running> all) {
         int above = process;
@@ -169,7 +167,10 @@ public final class HostDump {
         return node;
     }
 
-    /** A repeated line includes its count, so that a leaked duplicate shows as a difference. */
+    /**
+     * Splits the text into a set of lines. A repeated line gets its count appended, so that a leaked duplicate shows as
+     * a difference.
+     */
     private static NavigableSet<String> lines(String text) {
         Map<String, Integer> times = new TreeMap<>();
         text.lines()

@@ -10,8 +10,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * A client's errors, and the completion times of its successful I/Os, in order, on the {@link System#nanoTime()}
- * clock.
+ * Records a client's errors and the completion time of each successful I/O. Times come from {@link System#nanoTime()}.
  */
 public final class IoLog {
     private final List<Long> good = new ArrayList<>();

@@ -61,7 +61,10 @@ public interface Lab extends AutoCloseable {
     /** Clients of the group's shares, not yet started. */
     List<Workload> clients() throws IOException;
 
-    /** The host's state by section, read without the product. Counters, times and process IDs are left out. */
+    /**
+     * Dumps the host's state by section, without using the agent's own inspection. Omits counters, times and process
+     * IDs.
+     */
     NavigableMap<String, NavigableSet<String>> dump(String appliance) throws IOException;
 
     /** Where an appliance's agent writes its log. */

@@ -16,8 +16,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * A lab's uniquely named directory. It records its owner and the lab's processes, each with its start time, so that the
- * leftovers of a killed lab, and nothing else, can be found and removed.
+ * A lab's uniquely named directory. It records the PID and start time of its owner and of each lab process. A later lab
+ * can then clean up after a killed lab without touching unrelated processes.
  */
 public final class LabDirectory implements AutoCloseable {
     private static final String PREFIX = "sfo-lab-";
@@ -115,7 +115,7 @@ public final class LabDirectory implements AutoCloseable {
                 alive(line).ifPresent(LabDirectory::end);
             }
             if (keep) {
-                // Later labs do not remove a directory that has no owner file.
+                // Delete the owner file, so that later labs do not remove the kept directory as a leftover.
                 Files.deleteIfExists(path.resolve(OWNER));
             } else {
                 removeWhileClientsEnd();

@@ -29,7 +29,7 @@ public final class NamespaceLab implements WebLab {
 
     private static final String LOOPBACK = "127.0.0.1";
 
-    /** Directories that daemons write to. Each appliance gets private ones. */
+    /** Directories that daemons write to. Each appliance gets its own private version of them. */
     private static final List<String> OWN = List.of(
             "/var/lib/samba",
             "/var/lib/nfs",
@@ -245,7 +245,7 @@ public final class NamespaceLab implements WebLab {
 
     @Override
     public Path socket(String appliance) {
-        // The appliance has a private /run.
+        // Go through /proc/PID/root, because the appliance has a private /run.
         Path root = Path.of("/proc", String.valueOf(sandbox(appliance).pid()), "root");
         return root.resolve(Path.of("/").relativize(files(appliance).socket()));
     }

@@ -33,7 +33,8 @@ public final class Programs {
     }
 
     private static List<String> options() {
-        // No performance data: its files are named by process ID, which is not unique across PID namespaces.
+        // Disable the JVM's performance data, because its files are named by PID, which is not unique across PID
+        // namespaces.
         List<String> lines = new ArrayList<>(
                 List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xshare:auto"));
         if (Runtime.version().feature() >= 24) {
@@ -43,7 +44,10 @@ public final class Programs {
         return lines;
     }
 
-    /** The launcher's class path in a packaged build, so that the class archive matches; otherwise that of this JVM. */
+    /**
+     * Returns this JVM's class path. In a packaged build, returns the launcher's class path instead, which matches the
+     * class data sharing archive.
+     */
     public static String classPath() {
         Path own = Path.of(URI.create(Programs.class
                 .getProtectionDomain()
@@ -63,7 +67,7 @@ public final class Programs {
         }
         return Arrays.stream(System.getProperty("java.class.path").split(java.io.File.pathSeparator, -1))
                 .map(entry -> Path.of(entry).toAbsolutePath())
-                // These libraries are only for generating keys.
+                // Leave out the libraries that are needed only to generate keys.
                 .filter(entry -> !entry.resolveSibling("").endsWith("lib/keys"))
                 .map(Path::toString)
                 .collect(Collectors.joining(java.io.File.pathSeparator));

@@ -24,7 +24,10 @@ public abstract class QemuHandle extends RecordWriter {
     private static final String PROMPT = "qemu-io> ";
     private static final Pattern DUMP = Pattern.compile("(?m)^(?:qemu-io> )*[0-9a-f]+:  ((?:[0-9a-f]{2} )+)");
 
-    /** Like a kernel client's timeo. libnfs would wait forever if a server died with a request pending and its successor did not reset the connection. */
+    /**
+     * How long to wait for qemu-io, like the timeo option of a kernel NFS mount. Without it, libnfs would wait forever
+     * if a server died with a request pending and the next server did not reset the connection.
+     */
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final Sandbox client;

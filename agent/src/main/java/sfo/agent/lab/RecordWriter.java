@@ -10,9 +10,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A client that keeps one file open. At a set pace, it writes the next record, flushes it and reads it back. Only then
- * does the record count as acknowledged: if a server dies between write and flush, NFSv3 requires the client to resend
- * the data (the write verifier has changed), and not every standard client library does so.
+ * A client that keeps one file open. At a set pace, it writes the next record, flushes it and reads it back.
+ *
+ * <p>A record counts as acknowledged only after it has been read back. If a server dies between the write and the
+ * flush, NFSv3 requires the client to resend the data, but some client libraries do not. A successful flush alone
+ * therefore does not prove that the server has the record.
  */
 public abstract class RecordWriter implements Workload {
     static final Duration PACE = Duration.ofMillis(10);

@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import java.util.zip.CRC32;
 
-/** Numbered records of one sector, each with a checksum; printable, and different for each seed. */
+/** Generates numbered test records of one sector each. A record is printable, has a checksum and depends on a seed. */
 final class Records {
     static final int BYTES = 512;
 

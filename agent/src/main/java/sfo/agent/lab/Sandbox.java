@@ -111,7 +111,7 @@ public final class Sandbox {
         return all;
     }
 
-    /** Runs a program in the sandbox, whatever its exit code. */
+    /** Runs a program in the sandbox. A non-zero exit code does not cause an exception. */
     Exec.Output run(Duration limit, List<String> argv, String stdin) throws IOException {
         try {
             return EXEC.run(Call.within(limit), inside(argv), stdin);
@@ -142,7 +142,7 @@ public final class Sandbox {
         }
     }
 
-    /** Returns when process 1, and with it all others, is gone. */
+    /** Kills the sandbox's process 1, which kills all its other processes, and waits for them to exit. */
     void cutPower() throws IOException {
         init.destroyForcibly();
         try {

@@ -90,7 +90,7 @@ public final class Sfo {
         return message.contains("timed out while") ? "timed out after " + LIMIT.toSeconds() + " s" : message;
     }
 
-    /** The members and groups, as {@code sfo status --json} shows them; missing while the agent does not answer. */
+    /** The output of {@code sfo status --json}, or a MissingNode if the agent does not answer. */
     public JsonNode status(String appliance) throws IOException {
         Exec.Output output = ask(appliance, "status", "--json");
         try {
@@ -101,8 +101,11 @@ public final class Sfo {
         }
     }
 
-    /** Polls the status until it is as wanted.
-     * @throws IOException on a timeout, with the last status */
+    /**
+     * Polls the status until {@code wanted} accepts it.
+     *
+     * @throws IOException on a timeout, with the last status
+     */
     public void await(String appliance, String what, Duration limit, Predicate<JsonNode> wanted) throws IOException {
         long deadline = System.nanoTime() + limit.toNanos();
         long asked = System.nanoTime();

@@ -193,7 +193,8 @@ final class SetupCommands {
         }
 
         /**
-         * Starts the agent if systemd's unit would read the new settings. The result is shown even if that fails.
+         * Starts the agent if its systemd unit uses the new settings file. Shows the result even if the agent fails to
+         * start.
          *
          * @param peers the appliances that the agent must reach
          */

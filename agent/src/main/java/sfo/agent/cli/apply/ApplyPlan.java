@@ -41,10 +41,10 @@ public final class ApplyPlan {
     public record Shares(UnaryOperator<GroupDefinition> change) implements Step {}
 
     /**
-     * The local facts that planning needs.
+     * The facts about the site that planning needs.
      *
      * @param appliances all known appliances, including witnesses
-     * @param shareFault why a server would reject the share
+     * @param shareFault returns why a server would reject a share, or empty if it would accept it
      */
     public record Site(
             List<GroupDefinition> groups,
@@ -57,7 +57,9 @@ public final class ApplyPlan {
     final boolean prune;
     final String name;
     GroupDefinition draft;
-    /** The volumes with invalid entries. References to them cause no follow-on errors. */
+    /**
+     * The volumes whose entries in the file are invalid. A reference to one of them is not reported as a further error.
+     */
     final Set<String> faulty = new HashSet<>();
 
     private final List<Difference> differences = new ArrayList<>();
@@ -70,7 +72,7 @@ public final class ApplyPlan {
         this.draft = draft;
     }
 
-    /** Builds the plan and records all problems in {@code file}. The plan must not be run if there are any. */
+    /** Builds the plan and records all problems in {@code file}. Do not run the plan if a problem was recorded. */
     public static ApplyPlan of(Section file, Site site, boolean prune) {
         GroupDefinition wanted = GroupPlanner.read(file, site);
         Optional<GroupDefinition> existing = site.groups().stream()
@@ -120,13 +122,13 @@ public final class ApplyPlan {
         steps.add(new Command(command.list(), false));
     }
 
-    /** Records an object that the file lacks, and returns whether it is to be removed. */
+    /** Records that an existing object is missing from the file. Returns true if the plan should remove it. */
     boolean removes(String object) {
         differs(prune ? Action.REMOVE : Action.KEEP, object, prune ? "" : "not in the file; --prune removes it");
         return prune;
     }
 
-    /** Plans each object in the list whose name is valid and unique, and returns those names. */
+    /** Plans each object listed under {@code key}, skipping invalid and duplicate names. Returns the accepted names. */
     Set<String> each(Section file, String key, Function<String, String> validName, BiConsumer<Section, String> plan) {
         Set<String> names = new HashSet<>();
         for (Section object : file.objects(key)) {

@@ -15,7 +15,7 @@ final class Arguments {
         words.addAll(List.of(names));
     }
 
-    /** Repeats the option for a list or a map, and omits it for false or an empty text. */
+    /** Adds an option. Repeats it for each element of a list or map, and omits it for false or an empty string. */
     Arguments with(String option, Object value) {
         if (value instanceof Collection<?> values) {
             values.forEach(each -> with(option, each));

@@ -22,7 +22,7 @@ final class Entry {
         return this;
     }
 
-    /** Also stores 0 and false, which differ from an absent value. */
+    /** Stores the value if it is present, even if it is 0 or false. */
     Entry putIfPresent(String key, Optional<?> value) {
         value.ifPresent(it -> values.put(key, it));
         return this;
@@ -36,7 +36,7 @@ final class Entry {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
-    /** Formats a size in the largest unit that is exact; empty for 0. */
+    /** Formats a size in the largest unit that divides it evenly. Returns an empty string for 0. */
     static String size(long bytes) {
         int unit = Math.min(4, Long.numberOfTrailingZeros(bytes) / 10);
         return bytes == 0

@@ -25,7 +25,7 @@ import sfo.protocol.model.Route;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
-/** Describes a group as a file that {@code sfo apply} reads. It has no secrets, and no IDs that the agents choose. */
+/** Exports a group in the file format of {@code sfo apply}. The file omits secrets and agent-generated IDs. */
 public final class GroupExport {
     private GroupExport() {}
 
@@ -163,7 +163,7 @@ public final class GroupExport {
                                         .put("size", Entry.size(lun.bytes()))));
     }
 
-    /** Its keys are the options of {@code sfo auto create}. */
+    /** Builds an auto-service's entry, whose keys are the options of {@code sfo auto create}. */
     static Entry of(AutoService service) {
         return new Entry()
                 .put("name", service.name())

@@ -125,7 +125,10 @@ record GroupPlanner(ApplyPlan plan, Section file) {
                 .with(prefix + "nic", GroupExport.nics(slot));
     }
 
-    /** Membership changes move data or the group, so {@code apply} leaves them to the dedicated commands. */
+    /**
+     * Checks that the file keeps the current members. A membership change moves data or the group, so {@code apply}
+     * refers the operator to the dedicated commands.
+     */
     private boolean hasSameMembers(GroupDefinition wanted) {
         GroupDefinition group = plan.draft;
         if (!Set.copyOf(wanted.members()).equals(Set.copyOf(group.members()))) {

@@ -14,7 +14,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Volume;
 
-/** The options of {@code sfo restore} that place a group on new appliances, and the group file that results. */
+/** Holds the {@code sfo restore} options that place a group on new appliances, and builds a group file from them. */
 public final class NewSite {
     @Option(
             names = "--member",

@@ -16,7 +16,10 @@ import sfo.protocol.model.Names;
 
 /** Plans changes to a group's individual settings and systemd units. */
 record SettingsPlanner(ApplyPlan plan, Section file) {
-    /** Disables automatic failover first, because some changes are refused while it is enabled. */
+    /**
+     * If the file does not enable automatic failover, disables it as the first step, because some changes are refused
+     * while it is enabled.
+     */
     void planFirst() {
         if (!wantsAutoFailover()) {
             set(GroupSetting.AUTO_FAILOVER);

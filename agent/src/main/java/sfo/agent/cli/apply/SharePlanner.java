@@ -22,7 +22,7 @@ import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Share;
 
-/** Plans a group's shares as one change. An entry describes its share in full. */
+/** Plans a group's shares as one change. A file entry replaces the share's whole definition. */
 record SharePlanner(ApplyPlan plan) {
     void plan(Section file) {
         Map<String, Share> unlisted = new LinkedHashMap<>();

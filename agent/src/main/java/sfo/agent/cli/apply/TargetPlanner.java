@@ -15,7 +15,7 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.Names;
 
-/** Plans a group's iSCSI targets. An entry describes its target's access rules in full. */
+/** Plans a group's iSCSI targets. A file entry replaces all of the target's access rules. */
 record TargetPlanner(ApplyPlan plan) {
     /** A placeholder for planning. The agent chooses the real serial number. */
     private static String serial() {
@@ -133,7 +133,7 @@ record TargetPlanner(ApplyPlan plan) {
         return changed;
     }
 
-    /** A LUN without a number gets the number after that of the previous LUN. */
+    /** Plans a target's LUNs. A LUN's number defaults to the previous LUN's number plus one. */
     private void planLuns(String target, List<Disk> disks) {
         Set<Integer> listed = new HashSet<>();
         int previous = 0;

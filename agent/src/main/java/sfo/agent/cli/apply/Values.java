@@ -10,7 +10,7 @@ import sfo.agent.cli.command.Subcommand;
 import sfo.config.load.Section;
 import sfo.protocol.model.Invalid;
 
-/** Readers for the values of a group file. Each throws {@link Invalid}. */
+/** Readers for the values of a group file. Each throws {@link Invalid} for a bad value. */
 final class Values {
     private Values() {}
 

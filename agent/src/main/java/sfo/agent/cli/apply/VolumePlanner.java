@@ -17,9 +17,9 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 import sfo.protocol.model.Volume;
 
-/** Plans new and larger volumes. It never removes, erases or shrinks one. */
+/** Plans the creation and growth of volumes. It never removes, erases or shrinks a volume. */
 record VolumePlanner(ApplyPlan plan) {
-    /** The keys for storage that exists already, which are also the prefixes of its backing. */
+    /** The keys that place a volume on existing storage. Each key is also the prefix of the volume's backing string. */
     static final List<String> KINDS = List.of("drbd", "shared", "btrfs", "zfs");
     /** The tolerance for comparing sizes, because a replication engine may round a volume's size. */
     private static final long ROUNDING = 1 << 20;
@@ -107,7 +107,7 @@ record VolumePlanner(ApplyPlan plan) {
         Requests.NewVolume asked = new Requests.NewVolume(
                 plan.name,
                 name,
-                size.orElse(snapshots ? 0 : 1L << 30), // A device's size is a placeholder for planning.
+                size.orElse(snapshots ? 0 : 1L << 30), // The default size is only a placeholder for planning.
                 Values.constant(Volume.FileSystem.class)
                         .apply(snapshots ? kinds.get(0) : String.valueOf(values.getOrDefault("fs", "ext4"))),
                 snapshots || "async".equals(values.get("mode")) ? Volume.Mode.ASYNCHRONOUS : Volume.Mode.SYNCHRONOUS,

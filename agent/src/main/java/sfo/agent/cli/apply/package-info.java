@@ -1,4 +1,4 @@
-/** The group file of {@code sfo export} and {@code sfo apply}: writing it, and planning the changes that it asks for. */
+/** Writes group files for {@code sfo export}, and plans the changes that {@code sfo apply} makes from such a file. */
 @NullMarked
 package sfo.agent.cli.apply;
 

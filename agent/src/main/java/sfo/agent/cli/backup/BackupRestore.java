@@ -122,7 +122,7 @@ final class BackupRestore extends Subcommand {
                 throw new Invalid("--file", name, "an existing file written by: sfo backup export");
             }
             byte[] bytes = Files.readAllBytes(path);
-            // PowerShell redirects output as UTF-16 with a byte order mark.
+            // Also accept UTF-16 with a byte order mark, which PowerShell writes when it redirects output.
             boolean utf16 = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
             return new String(bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
                     .replaceFirst("^\\x{FEFF}", "");

@@ -5,7 +5,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** A command that only groups subcommands. Running it without one is a usage error that lists them. */
+/** A command that only groups subcommands. If no subcommand is given, it lists them in a usage error. */
 public abstract class CommandGroup implements Runnable {
     @Option(
             names = {"-h", "--help"},

@@ -37,10 +37,10 @@ public interface Console {
 
     void err(String text);
 
-    /** Replaces the lines of the last call, if nothing else was printed since. */
+    /** Prints lines that overwrite those from the previous call, unless other output was printed in between. */
     void live(String lines);
 
-    /** The answer without its line feed; empty if the input has ended. */
+    /** Prompts the user and returns the answer without its line feed; empty if the input has ended. */
     Optional<String> ask(String question);
 
     /** Like {@link #ask}, but does not echo the answer. */

@@ -6,7 +6,10 @@ import sfo.protocol.model.Invalid;
 
 /** Shared code of the commands that can override the need for a majority. */
 public final class Overrides {
-    /** The conditions that the operator must guarantee. The simulator checks that nothing is lost while they hold. */
+    /**
+     * The conditions that the operator must guarantee for an override. The simulator verifies that no data is lost as
+     * long as they hold.
+     */
     public static final String CONDITIONS =
             "The override is safe only if the appliances that do not respond are powered off, and none of them has taken the group over."
                     + " Start them one at a time, and only while this appliance and its agent are running and reachable.";

@@ -158,7 +158,7 @@ public final class Session {
     }
 
     /**
-     * Asks until {@code read} accepts the answer. An empty answer stands for {@code otherwise}, if that is not empty.
+     * Prompts until {@code read} accepts the answer. {@code otherwise} is the default answer, or empty for no default.
      */
     public <T> T ask(String question, String otherwise, Function<String, T> read) {
         String shown = otherwise.isEmpty() ? question + ": " : question + " [" + otherwise + "]: ";

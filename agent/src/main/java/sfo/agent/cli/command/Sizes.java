@@ -24,7 +24,7 @@ public final class Sizes {
         return text.contains(".") ? bytes - bytes % MIB : bytes;
     }
 
-    /** The size to grow to: absolute, or relative to the current size after a plus sign. */
+    /** Parses the size to grow to. A size with a leading plus sign is added to the current size. */
     public static long grown(String size, long current) {
         return size.startsWith("+") ? current + increase(size.substring(1)) : volume(size);
     }

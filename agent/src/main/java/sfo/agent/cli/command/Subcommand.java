@@ -101,9 +101,9 @@ public abstract class Subcommand implements Callable<Integer> {
     }
 
     /**
-     * Shows the progress of an operation that continues if the operator detaches.
+     * Shows an operation's progress. The operation continues if the operator detaches.
      *
-     * @param group empty if it is not known
+     * @param group the group's name, or empty if it is unknown
      */
     public final Answer follow(
             String what,

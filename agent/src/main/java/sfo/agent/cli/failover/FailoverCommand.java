@@ -198,7 +198,9 @@ final class FailoverCommand extends RecoveryCommands.OnGroup {
         return json ? answer : withoutRepeatedReasons(answer);
     }
 
-    /** Removes a refusal's reasons from the report, because the error below it lists them. */
+    /**
+     * Removes the reasons for a refusal from the check report, because the error message that follows lists them too.
+     */
     private static Answer withoutRepeatedReasons(Answer answer) {
         if (!(answer.body().orElse("") instanceof Views.CheckView check)) {
             return answer;

@@ -66,7 +66,7 @@ final class RecoveryCommands {
         @Override
         protected Answer run() {
             Answer answer = session().await(operations().failovers().check(group(group)));
-            // The text form of the report already lists its reasons.
+            // Drop the answer's reasons if the text report already lists them, so that they are not printed twice.
             boolean listed = !json
                     && answer.body().orElse("") instanceof Views.CheckView report
                     && report.reasons().equals(answer.reasons());

@@ -61,7 +61,7 @@ public record GroupDraft(
         return taken;
     }
 
-    /** Every rule that is broken, in the form of the message of an {@link Invalid}. */
+    /** Returns one message for each violated rule, in the message format of {@link Invalid}. */
     public List<String> problems() {
         List<String> broken = new ArrayList<>();
         check(broken, () -> Names.name("group", name));

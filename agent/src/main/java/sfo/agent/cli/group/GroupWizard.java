@@ -36,7 +36,10 @@ final class GroupWizard {
         }
     }
 
-    /** The gap in "ADDRESS MASK". No host address starts with 255 or 0, so a second address never matches. */
+    /**
+     * Matches the separator in "ADDRESS MASK". It does not match the space between two addresses, because no host
+     * address starts with 255 or 0.
+     */
     private static final Pattern SEPARATE_MASK = Pattern.compile(" +(?:/ *|(?=(?:255|0)\\.|\\d{1,3}(?:[ ,]|$)))");
 
     private final Session session;

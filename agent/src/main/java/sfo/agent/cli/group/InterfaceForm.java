@@ -86,7 +86,7 @@ final class InterfaceForm {
     }
 
     /**
-     * Applies the rules for a new group. The agent checks the members' NICs later.
+     * Validates the changed group by the same rules as a new group. The agent checks the members' NICs later.
      *
      * @throws Session.Usage with every rule that {@code changed} breaks
      */

@@ -104,7 +104,7 @@ public final class MembersCommands {
         }
     }
 
-    /** A change that sets up a member. */
+    /** Base class of the commands that set up a new member. */
     private abstract static class Join extends Change {
         @Mixin
         NewMember form = new NewMember();

@@ -9,8 +9,8 @@ import sfo.protocol.model.Reason;
 /** Renders reasons and their remedies, either as part of a report or as the evidence of an error. */
 final class Findings {
     /**
-     * Matches the space between two clauses of a remedy. A remedy can contain any shell command, so it is broken only
-     * between clauses, and never inside quotes.
+     * Matches the space between two clauses of a remedy. A remedy can contain any shell command, so its lines are
+     * wrapped only between clauses, and never inside quotes.
      */
     private static final Pattern CLAUSE =
             Pattern.compile("(?<=[;,:])(?<!run:) (?!run:)(?=[^\"]*(?:\"[^\"]*\"[^\"]*)*$)");

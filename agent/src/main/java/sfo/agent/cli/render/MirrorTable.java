@@ -11,7 +11,10 @@ import sfo.protocol.model.Volume;
 
 /** Renders volumes and the state of their replicas. */
 public final class MirrorTable {
-    /** The address and name of a mirror's export, which contains the claim and the link. */
+    /**
+     * Matches the address and name of a mirror's NBD export in a status detail. The name includes the claim and link
+     * IDs.
+     */
     private static final Pattern EXPORT = Pattern.compile(
             "((mirroring|last mirrored) to )?(\\S+:\\d+ )?[^\\s/]+/[^\\s/]+/\\d+-[^\\s/]+/[^\\s/]+/[^\\s;,:]+");
 
@@ -90,7 +93,7 @@ public final class MirrorTable {
         return "\n" + table.text(width);
     }
 
-    /** During a resync, the progress bar follows on a second line. */
+    /** Formats a state. During a resync, adds the progress bar on a second line. */
     static String stateWithBar(MirrorState state, boolean verbose, Instant now) {
         return state(state, verbose, now)
                 + state.resync().map(resync -> "\n" + ResyncBar.text(resync)).orElse("");

@@ -169,7 +169,10 @@ public final class Render {
         return lease.seconds() + " s";
     }
 
-    /** The previous quorum settings, which also apply until a majority has the new ones. */
+    /**
+     * Formats the previous quorum settings. They apply alongside the new settings until a majority has stored the
+     * change.
+     */
     private static String former(Terms former) {
         return (former.members().isEmpty() ? "" : "members " + String.join(", ", former.members()) + ", ")
                 + (former.home().isEmpty() ? "" : "home " + former.home() + ", ") + "witnesses "

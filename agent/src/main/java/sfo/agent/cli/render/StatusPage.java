@@ -203,8 +203,8 @@ public record StatusPage(
     }
 
     /**
-     * Describes the group's config backups. A failover needs the active appliance's backup on the standby, and a
-     * standby knows only the copies that it stores.
+     * Describes the group's config backups. What matters for a failover is that the standby has the active appliance's
+     * backup. On a standby, only the locally stored copies are known.
      */
     private String backups(Views.GroupView group) {
         if (backups.isEmpty() || group.claim().isNone()) {

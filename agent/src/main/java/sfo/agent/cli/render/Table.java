@@ -8,8 +8,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Text in aligned columns. The last column is wrapped at the terminal's width. If the others leave too little room, their
- * longest cells overflow as in {@code df}: the row continues on the next line, in the right column.
+ * Text in aligned columns. The last column is wrapped at the terminal's width. If the other columns leave it too little
+ * room, their longest cells overflow as in {@code df}: the rest of the row continues on the next line, still aligned
+ * with its columns.
  */
 public final class Table {
     private static final int GAP = 2;
@@ -39,7 +40,7 @@ public final class Table {
         return this;
     }
 
-    /** Adds a line below the last row that does not affect the columns. */
+    /** Adds a note below the last row. The note does not affect the column widths. */
     public Table note(String text) {
         int last = rows.size() - 1;
         rows.set(last, new Row(rows.get(last).cells(), text));
@@ -62,7 +63,9 @@ public final class Table {
         return text.toString();
     }
 
-    /** The widths of all columns but the last. The widest column is narrowed until the last one has room. */
+    /**
+     * Computes the widths of all columns but the last. Keeps narrowing the widest column until the last column fits.
+     */
     private int[] widths(int width) {
         int columns = rows.stream().mapToInt(row -> row.cells().size()).max().orElse(1);
         int[] widths = new int[Math.max(0, columns - 1)];
@@ -116,7 +119,8 @@ public final class Table {
             boolean first = true;
             for (String part : wrap(cells.get(i), width - start, width - start)) {
                 int hang = indent.length() + HANG;
-                // A word that would cross the right edge moves to the left, if it fits there.
+                // If the text would cross the right edge, start it at the hanging indent instead, provided that it then
+                // fits.
                 int at = start + part.length() > width && hang + part.length() <= width ? hang : start;
                 if (!line.isEmpty() && (!first || (!part.isEmpty() && line.length() + GAP > at))) {
                     lines.add(line);

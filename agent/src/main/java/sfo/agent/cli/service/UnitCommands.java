@@ -38,7 +38,7 @@ final class UnitCommands extends CommandGroup {
         }
     }
 
-    /** @param running empty where the group is not active */
+    /** @param running whether the unit is running; empty if the group is not active on this appliance */
     record Row(String group, String unit, Optional<Boolean> running) {}
 
     @Command(

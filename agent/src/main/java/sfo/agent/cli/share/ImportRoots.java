@@ -9,7 +9,7 @@ import sfo.agent.rules.definition.ImportRules;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Volume;
 
-/** The options of an import that say where the former server's files are now. */
+/** The import options that map the former server's paths to the group's volumes. */
 public final class ImportRoots {
     @Option(
             names = "--root",

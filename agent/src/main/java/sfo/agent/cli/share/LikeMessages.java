@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 
-/** Collects messages about shares, and shortens long series that differ only in paths, names and numbers. */
+/**
+ * Collects messages about shares. If many messages differ only in paths, names and numbers, it shows just the first
+ * few.
+ */
 final class LikeMessages {
     private static final int SHOWN = 3;
     private static final Pattern PARTICULARS = Pattern.compile("\"[^\"]*\"|\\S*[/0-9]\\S*|\\S+\\.\\S+");

@@ -54,9 +54,9 @@ final class NfsArguments {
     }
 
     /**
-     * The rules in the order of precedence of exports(5). A plain list of addresses keeps its order.
+     * Parses the client rules and sorts them by exports(5) precedence. A plain list of addresses keeps its order.
      *
-     * @throws Invalid if one is malformed, or a client is listed twice with different options
+     * @throws Invalid if a rule is malformed, or a client is listed twice with different options
      */
     static List<NfsClient> rules(List<String> arguments) {
         Map<String, NfsClient> byHost = new LinkedHashMap<>();
@@ -75,7 +75,8 @@ final class NfsArguments {
     }
 
     /**
-     * The share's list of clients. Puts the rules into {@code options}, where an empty value removes earlier ones.
+     * Returns the share's clients, and stores their rules in {@code options}. An empty value there clears the share's
+     * previous rules.
      *
      * @throws Invalid if a name does not resolve, or a rule grants writes to a read-only share
      */

@@ -10,7 +10,7 @@ import sfo.agent.cli.command.Session;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.SecretFile;
 
-/** The option that says where a new password comes from. A password is never an argument. */
+/** The option that says where to read a new password from. The password itself is never passed on the command line. */
 final class PasswordSource {
     /** Samba's limit on the length of a password. */
     private static final int MAX_BYTES = 255;

@@ -7,7 +7,7 @@ import sfo.agent.cli.command.Subcommand;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.Names;
 
-/** {@code sfo share reopen}: serves the directories that replaced those of the group's shares. */
+/** {@code sfo share reopen}: serves the new directory of each share whose directory was replaced. */
 @Command(
         name = "reopen",
         description =

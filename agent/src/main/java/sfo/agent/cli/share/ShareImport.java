@@ -114,7 +114,7 @@ final class ShareImport extends Subcommand {
                     answer.reasons(),
                     answer.body());
         }
-        // The preview was already shown with the prompt.
+        // Attach the preview only if the confirmation prompt has not already shown it.
         return yes || json ? answer.with(view) : answer;
     }
 

@@ -58,7 +58,8 @@ import sfo.protocol.model.Volume;
         })
 final class CdpCreate extends Subcommand {
     /**
-     * Matches an iSCSI LUN. Its number stays below 256, because udev formats higher ones differently in device names.
+     * Matches an iSCSI LUN. The LUN number is limited to 199, safely below 256, where udev starts to format numbers
+     * differently in device names.
      */
     private static final Pattern LUN = Pattern.compile(
             "(\\d{1,3}(?:\\.\\d{1,3}){3})(:\\d{1,5})?,((?:iqn|eui|naa)\\.[^,/\\s]+)(?:,(\\d|\\d\\d|1\\d\\d))?");

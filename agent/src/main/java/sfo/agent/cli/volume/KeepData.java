@@ -15,7 +15,10 @@ import sfo.protocol.model.Invalid;
 final class KeepData {
     private KeepData() {}
 
-    /** @param typed the volume as given on the command line; its size and file system count only if they were typed */
+    /**
+     * @param typed the volume from the command line; its size and file system are ignored unless the operator specified
+     *     them
+     */
     static Answer create(CdpCreate command, GroupDefinition group, Requests.NewVolume typed, boolean managedDrbd) {
         Session session = command.session();
         String self = session.await(command.operations().appliance().status()).appliance();
