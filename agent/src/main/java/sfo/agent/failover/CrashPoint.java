@@ -2,8 +2,8 @@ package sfo.agent.failover;
 
 /**
  * Lets crash tests halt the agent at a chosen point, as a power cut would. The system property {@code sfo.crash} names
- * a point and a step, {@code after-act:storage.mount.tank}, or {@code undo-after-act:…} for its inverse. Unset in
- * production.
+ * a point and a step, for example {@code after-act:storage.mount.tank}. With the prefix {@code undo-}, the agent halts
+ * while reverting that step. The property is not set in production.
  */
 public enum CrashPoint {
     BEFORE_INTENT("before-intent"),

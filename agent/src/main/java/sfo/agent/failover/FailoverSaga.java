@@ -52,8 +52,8 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /**
- * Applies or reverts one plan. {@link SagaRules} makes the decisions; this actor stores each one, and then has the
- * {@link StepRunner} carry it out. After a restart, it inspects the host and continues in the same direction.
+ * Applies or reverts one plan. {@link SagaRules} makes the decisions; this actor stores each decision, and then has the
+ * {@link StepRunner} carry it out. After a restart, the actor inspects the host and resumes applying or reverting.
  */
 public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Command, SagaEvent, SagaState> {
     /** The delay before a failed revert is retried, multiplied by the number of failures. */
@@ -77,7 +77,10 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
 
         record Moved(String saga, SagaState state) implements Told {}
 
-        /** All resources are stopped. If a permit was stored before a restart, the state contains it. */
+        /**
+         * All resources are stopped, so the group can be handed over. If a handover permit was stored before a restart,
+         * the state contains it.
+         */
         record WantsHandOver(String saga, SagaState state) implements Told {}
 
         record PermitStored(String saga, SagaEvent.Permitted permit) implements Told {}
@@ -115,7 +118,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     /** Set when the saga begins to revert. Repairs must then not apply any resource. */
     private volatile boolean goesBack;
 
-    /** Whether an inspection, or the reapplying of what it found missing, is running. */
+    /** True while the saga is inspecting resources or reapplying those found missing. */
     private boolean looking;
 
     private boolean repairing;
@@ -447,8 +450,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     }
 
     /**
-     * Supplies the reason why a step must not run, or "". It is evaluated just before the step, because fsync and
-     * queues add delay.
+     * Returns a supplier of the reason why the step must not run, or of "" if it may run. The supplier is called just
+     * before the step, because the answer can change while the step waits for fsync or in a queue.
      */
     private Supplier<String> unless(SagaState state, Step step) {
         boolean permitted = state.needsPermit();
@@ -505,7 +508,8 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     }
 
     /**
-     * The results of inspections that began before the checkpoint. A failed inspection is repeated for the checkpoint.
+     * The results of inspections that were started early, for use in the checkpoint. An inspection that failed is
+     * repeated when the checkpoint is taken.
      */
     private record Ahead(Map<Resource, CompletableFuture<Facts>> seen, long at) {
         private static final Ahead NOTHING = new Ahead(Map.of(), 0);
@@ -540,7 +544,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                 (before, error) -> new SagaInput.AdjustPrepared(plan, before, error));
     }
 
-    /** Checks that completed steps still hold, and reports only the first that does not. */
+    /** Checks that the completed steps' resources are still in the desired state. Reports only the first mismatch. */
     private void check(List<Step> done) {
         context.pipeToSelf(ResourceProbe.at(runner, saga, done), (seen, e) -> {
             String first = e != null

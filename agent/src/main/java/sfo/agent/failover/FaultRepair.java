@@ -19,8 +19,8 @@ import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
 
 /**
- * Runs the steps of one repair. They belong to the stored plan and are idempotent, so a repair that is interrupted
- * needs no journal: the probes find the fault again.
+ * Runs the steps of one repair. A repair is not journaled: its steps are idempotent and already in the stored plan, and
+ * if it is interrupted, the health probes find the fault again.
  */
 final class FaultRepair {
     private static final Duration KILL_LIMIT = Duration.ofSeconds(30);
@@ -55,7 +55,8 @@ final class FaultRepair {
                     sequence.check().equals(Optional.of(step)) ? Facts.NOTHING.withForcedUnmount() : Facts.NOTHING;
             actions.add(() -> runner.revert(saga, step, stopped).thenApply(outcome -> error(step, outcome)));
         }
-        // Use the mount step's tag, so that releasing the group cancels a read-only check and waits for a repair.
+        // Run the file system check under the mount step's process tag. Releasing the group then cancels the check if
+        // it is read-only, or waits for it if it is repairing.
         sequence.check()
                 .ifPresent(mount -> actions.add(() -> runner.waiting(() -> {
                     health.checkFileSystem(

@@ -19,7 +19,7 @@ import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** Changes what is served step by step, and reverts the change if a step fails. */
+/** Changes a served group's resources step by step, and reverts the change if a step fails. */
 final class PlanChange {
     private PlanChange() {}
 
@@ -36,8 +36,8 @@ final class PlanChange {
     }
 
     /**
-     * Restores the previous plan after the error {@code why}. It removes the added resources even if a previous one
-     * cannot be restored, because nothing would stop them when the group is released.
+     * Restores the previous plan after the error {@code why}. The newly added resources are removed even if that
+     * restore fails. Otherwise nothing would stop them when the group is released.
      */
     static CompletionStage<AdjustResult> back(
             StepRunner runner, String saga, SagaState state, SagaEvent.AdjustIntended intent, String why) {

@@ -11,7 +11,10 @@ public final class Retry {
 
     private Retry() {}
 
-    /** The actor recovers from its journal to learn what was stored. Its children keep running. */
+    /**
+     * Restarts the actor with backoff, so that it replays its journal and learns which events were stored. The actor's
+     * children keep running.
+     */
     public static BackoffSupervisorStrategy ofJournal() {
         return SupervisorStrategy.restartWithBackoff(FIRST, AT_MOST, 0.1).withStopChildren(false);
     }

@@ -74,7 +74,7 @@ public final class StartPreflight {
     /** Finds the problems that would prevent these running resources from restarting, in a change or its rollback. */
     public static CompletionStage<List<Reason>> ofChange(StepRunner runner, List<Resource> changed, String self) {
         StartChecks checks = runner.host().startChecks();
-        // A broken share or LUN must not block a change, because a change is the only way to remove it.
+        // Do not report broken shares or LUNs as obstacles, because a change is the only way to remove them.
         return changed.isEmpty()
                 ? CompletableFuture.completedFuture(List.of())
                 : bounded(

@@ -29,15 +29,15 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
 /**
- * Runs adapter calls on a bounded thread pool, one at a time per resource. It outlives the actor system, so a step from
- * before an actor system restart still excludes others until it ends.
+ * Runs adapter calls on a bounded thread pool, one at a time per resource. The runner outlives the actor system, so
+ * after an actor system restart, new calls still wait for an earlier step on the same resource.
  */
 public final class StepRunner implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(StepRunner.class);
 
     /**
-     * The number of threads. It is high so that lease renewals find a free thread. They share the pool with steps and
-     * with liveness probes, which mostly wait. Each group runs three probes at once.
+     * The pool size. It is large so that a lease renewal finds a free thread while steps and liveness probes are
+     * running. Each group runs three probes at once, and they spend most of their time waiting.
      */
     private static final int THREADS = 32;
 
@@ -69,8 +69,8 @@ public final class StepRunner implements AutoCloseable {
     }
 
     /**
-     * Reuses the most recently idle thread, so that unneeded ones expire; each costs 80 KiB. Blocked threads are not
-     * replaced.
+     * Creates a pool that reuses the most recently idle thread, so that surplus threads expire; each costs 80 KiB. The
+     * pool does not add threads to make up for blocked threads.
      */
     private static ExecutorService pool(int threads) {
         return new ForkJoinPool(
@@ -96,14 +96,14 @@ public final class StepRunner implements AutoCloseable {
         return host;
     }
 
-    /** Runs any blocking work on the same threads. */
+    /** Runs arbitrary blocking work on the steps' thread pool. */
     public <T> CompletionStage<T> blocking(Callable<T> work) {
         return on(pool, work);
     }
 
     /**
-     * Runs work that may wait for another appliance. It has separate threads, so that it delays no step or lease
-     * renewal.
+     * Runs work that may wait for another appliance. It uses a separate pool, to avoid delaying steps and lease
+     * renewals.
      */
     public <T> CompletionStage<T> waiting(Callable<T> work) {
         return on(waits, work);
@@ -150,7 +150,7 @@ public final class StepRunner implements AutoCloseable {
         return apply(saga, step, () -> "");
     }
 
-    /** @param unless evaluated just before the step; a non-empty reason prevents it */
+    /** @param unless called just before the step; if it returns a non-empty reason, the step does not run */
     public CompletionStage<Outcome> apply(String saga, Step step, Supplier<String> unless) {
         return acting(step, false, () -> actUnless(saga, step, unless));
     }
@@ -241,7 +241,7 @@ public final class StepRunner implements AutoCloseable {
                         }));
     }
 
-    /** See {@link Host#drainClients}. Never fails, because the address must close in any case. */
+    /** See {@link Host#drainClients}. Errors are only logged, because the failover address must go down in any case. */
     CompletionStage<Step> drain(String saga, Step step, BooleanSupplier abandoned) {
         return blocking(() -> {
                     host.drainClients(step.resource().group(), abandoned, call(saga, step));
@@ -350,11 +350,13 @@ public final class StepRunner implements AutoCloseable {
     }
 
     /**
-     * The call for changing a resource. The deadline of a step on a volume is extended while the step makes progress.
+     * Creates the Call with which a step changes its resource. For a step on a volume, the deadline is extended as long
+     * as the step makes progress.
      */
     private Call working(String saga, Step step) {
         Call call = call(saga, step);
-        // A mount step measures progress on its own device, because I/O on the backing disk may come from a resync.
+        // Exclude mount steps, which measure progress on the device being mounted. I/O on the backing disk may come
+        // from a resync, so it does not show that a mount is progressing.
         return step.resource() instanceof Resource.OfVolume storage && !(storage instanceof Resource.MountedVolume)
                 ? host.mirror().whileProgressing(step.resource().group(), storage.volume(), call)
                 : call;

@@ -14,7 +14,10 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
 
-/** Loads and compiles the code of a saga while the saga waits to be opened. A standby has usually never run that code. */
+/**
+ * Triggers class loading and JIT compilation of the saga code before a saga begins, because a standby has usually never
+ * run that code.
+ */
 final class WarmUp {
     private WarmUp() {}
 

@@ -70,7 +70,7 @@ final class Assessor {
     /** When each appliance last answered a probe. */
     private final Map<String, PeerResponse> answers = new ConcurrentHashMap<>();
 
-    /** The last probe of each appliance that the agent started by itself. */
+    /** The latest background probe of each appliance. The agent starts these without an operator's request. */
     private final Map<String, Watch> watches = new ConcurrentHashMap<>();
 
     private record Watch(long version, long began, Instant at, CompletionStage<Probes> wires) {}
@@ -146,7 +146,10 @@ final class Assessor {
                 });
     }
 
-    /** Checks that the peer's fence device is usable. A real failover skips this, because it uses the device. */
+    /**
+     * Checks that the peer's fence device is usable. A real failover skips the check, because it operates the device
+     * anyway.
+     */
     private CompletionStage<Optional<Reason>> fence(
             MemberEffect.Assess ask, Supplier<Optional<PeerResponse>> lastSign) {
         Optional<Settings.Fence> fence = peer(ask.from()).flatMap(Settings.Peer::fence);
@@ -327,7 +330,7 @@ final class Assessor {
         return watch.wires().thenApply(wires -> judge(from, wires, evidence, lastSign.get(), began));
     }
 
-    /** Reuses a recent probe only if it found silence, and otherwise probes again. */
+    /** Reuses a recent probe if the appliance did not respond to it. Otherwise probes again. */
     private CompletionStage<DossierView> reuse(
             Watch watch,
             GroupDefinition group,
@@ -452,8 +455,8 @@ final class Assessor {
                     List<Probe> seen = new ArrayList<>();
                     for (LifeProbe.Finding f : around.host().probe().probe(all, device, Call.within(INSPECT_TIMEOUT))) {
                         boolean target = targets.contains(f.address());
-                        // Unsolicited traffic counts only for the peer. A ping target must answer, to show that probes
-                        // leave this NIC.
+                        // Unsolicited traffic counts as a response only from the appliance being probed. Any other
+                        // pinged host must answer, because only an answer proves that probes leave this NIC.
                         boolean speaksOn = target && !f.answered() && LivenessRules.speaksOn(f.sent(), word.age());
                         Probe probe = new Probe(
                                 what + " " + f.address().getHostAddress(),
@@ -462,8 +465,9 @@ final class Assessor {
                                 f.answered() || speaksOn ? Heard.ANSWER : Heard.NOTHING,
                                 speaksOn ? f.detail() + ", " + describeTraffic(f) : f.detail());
                         (target ? probes : seen).add(probe);
-                        // In a one-way partition, the peer's own ARP request can pass for an answer. Keep listening
-                        // unless the answer is unambiguous.
+                        // In a one-way partition, an ARP request that the peer sends by itself can be mistaken for an
+                        // answer. Accept the answer only if the peer sent no unsolicited traffic; otherwise keep
+                        // listening.
                         if (target && f.answered() && f.sent().isEmpty()) {
                             word.answered();
                         } else if (target) {

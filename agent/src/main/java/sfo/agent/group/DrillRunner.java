@@ -45,7 +45,7 @@ public final class DrillRunner {
                 + String.join("\n", DrillRules.untested(group)));
     }
 
-    /** The body of the answer is a {@link Drill}, unless the drill was refused. */
+    /** Runs the drill. The answer's body is a {@link Drill}, unless the drill was refused. */
     public CompletionStage<Answer> run(GroupViews.Known known, Consumer<Progress> progress) {
         GroupDefinition group = known.state().definition().orElseThrow();
         Answer preview = preview(known);

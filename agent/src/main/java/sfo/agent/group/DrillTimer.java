@@ -42,7 +42,7 @@ final class DrillTimer extends AbstractBehavior<DrillTimer.Command> {
     private final TimerScheduler<Command> timers;
     private final Map<String, Changed> scheduled = new TreeMap<>();
     private final Set<String> running = new HashSet<>();
-    /** Why each group's due drill was last refused, so that the log says it once. */
+    /** Why each group's scheduled drill was last refused. Used to avoid logging the same reason repeatedly. */
     private final Map<String, String> refusals = new HashMap<>();
 
     static Behavior<Command> create(GroupEnvironment around) {
@@ -109,7 +109,7 @@ final class DrillTimer extends AbstractBehavior<DrillTimer.Command> {
                 Instant.now());
     }
 
-    /** Handles the end of a drill. A drill that cannot run now stays due. It does not hold up the groups after it. */
+    /** Handles the end of a drill. A refused drill stays due, but does not delay the other groups' drills. */
     private Behavior<Command> ended(Ended c) {
         running.remove(c.group());
         if (c.answer().isEmpty()) {

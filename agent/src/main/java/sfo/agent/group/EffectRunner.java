@@ -106,7 +106,7 @@ final class EffectRunner {
     private final Assessor assessor;
     private final HealthPoller health;
 
-    /** The newest renewal that has not been started. Its monitor keeps the renewals in order. */
+    /** The newest lease renewal that is waiting to run. Renewals synchronize on this field to stay in order. */
     private final AtomicReference<MemberEffect.@Nullable PassUntil> renewal = new AtomicReference<>();
 
     /**
@@ -180,7 +180,8 @@ final class EffectRunner {
                 .blocking(() -> around.host().fences().switchOff(a.appliance()))
                 .whenComplete((found, error) -> {
                     String detail = error == null ? found.detail() : message(error);
-                    // Log the result here, because a failover that has proceeded after the lease expired ignores it.
+                    // Log the result here. If the lease has expired meanwhile, the failover has gone ahead and ignores
+                    // the result.
                     log.info("The fence device of {} reported: {}", a.appliance(), detail);
                     comesIn.accept(
                             new Input.Fenced(a.requestId(), a.appliance(), error == null && found.off(), detail));
@@ -229,7 +230,7 @@ final class EffectRunner {
                         a.offer(), error == null ? targets : List.of(), error == null ? "" : message(error))));
     }
 
-    /** Throws unless the mirror stopped cleanly, because only that leaves both replicas equal (I4). */
+    /** Throws unless the mirror stopped cleanly, because only a clean stop leaves the two replicas identical (I4). */
     private void needEqual(Volume volume, Claim offer) throws HostException {
         MirrorState is = around.host().mirror().state(me.group(), volume, Call.within(LIMIT));
         if (is.sync() != MirrorState.Sync.CLEAN && !is.claim().equals(offer)) {
@@ -266,7 +267,10 @@ final class EffectRunner {
                 });
     }
 
-    /** Renews the lease. A delay is safe, because the previous expiry stays in force until then. */
+    /**
+     * Renews the lease in the background. A delay is safe, because the previous expiry stays in force until the renewal
+     * is written.
+     */
     private void passUntil(MemberEffect.PassUntil a) {
         renewal.set(a);
         around.runner()

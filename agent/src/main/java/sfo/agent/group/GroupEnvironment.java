@@ -22,10 +22,10 @@ import sfo.protocol.peer.PeerMessage;
  *
  * @param storable whether the journal's disk is writable
  * @param reserve the disk space that is reserved for a handover
- * @param known receives a group's state for the hello endpoint, and whether an operation is open
- * @param expiries of the certificates that the agent has loaded, by file
- * @param repaired when the journal was repaired, if it may have lost events
- * @param boot this boot's identity: after a reboot, nothing is served any more
+ * @param known receives a group's state, and whether an operation is in progress, for the hello endpoint to report
+ * @param expiries the expiry time of each certificate that the agent has loaded, by file
+ * @param repaired when the journal was repaired; empty unless a repair may have lost events
+ * @param boot identifies the current boot; resources started during an earlier boot are gone
  */
 public record GroupEnvironment(
         Settings settings,
@@ -41,7 +41,7 @@ public record GroupEnvironment(
         ReplicaChecksums checksums) {
 
     public interface Reserve {
-        /** Frees the space if the disk is full. */
+        /** Frees the reserved space if the disk is full. */
         CompletionStage<Void> free();
     }
 
@@ -67,7 +67,7 @@ public record GroupEnvironment(
         /** Records that a message from the given appliance has arrived through the cluster's transport. */
         default void heardDirectly(String appliance) {}
 
-        /** A message from the appliance arrived over the storage network. */
+        /** Records that a message from the given appliance has arrived over the storage network. */
         default void heardByDetour(String appliance) {}
 
         /** Sends a hello to every peer. Each group receives the answers. */

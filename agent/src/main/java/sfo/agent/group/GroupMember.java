@@ -54,8 +54,8 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
 
 /**
- * One appliance's member of one group. {@link MemberRules}
- * decides; this actor stores what was decided, then has {@link EffectRunner} carry it out.
+ * The actor that represents this appliance in one group. {@link MemberRules} makes the decisions; this actor stores
+ * each decision, and then has {@link EffectRunner} carry it out.
  */
 public final class GroupMember extends EventSourcedBehavior<GroupMember.Command, GroupEvent, GroupState> {
     public sealed interface Command {}
@@ -75,7 +75,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
     public record Wanted(OperatorRequest request, CompletableFuture<Answer> reply, Consumer<Progress> progress)
             implements Command {}
 
-    /** The agent stops once {@code ready} completes. */
+    /** Announces that the agent is about to stop. The agent waits for {@code ready} to complete. */
     record PrepareStop(Stopping what, CompletableFuture<Boolean> ready) implements Command {}
 
     /** A timer, or the result of an effect. */
@@ -219,7 +219,10 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
         });
     }
 
-    /** Handles a peer's message. A forwarded move may use the reserved disk space, like a local one. */
+    /**
+     * Handles a peer's message. If the journal's disk is full, a forwarded move frees the reserved space, just as a
+     * locally requested move does.
+     */
     private Effect<GroupEvent, GroupState> received(GroupState state, GroupMessage message) {
         Input input = new Input.Received(message);
         if (message instanceof GroupMessage.Forward forward

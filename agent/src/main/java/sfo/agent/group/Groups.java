@@ -48,9 +48,9 @@ import sfo.protocol.peer.MirrorMessage;
 import sfo.protocol.peer.SurveyMessage;
 
 /**
- * Remembers which groups this appliance knows, and is the parent of a {@link GroupMember} for each, of the
- * {@link Mirrors} and the {@link Services}. Its message type is {@code Object} because it also receives the peers'
- * group, mirror and survey messages.
+ * Stores the names of the groups that this appliance knows. Its children are one {@link GroupMember} per group,
+ * {@link Mirrors} and {@link Services}. Its message type is {@code Object} because it also receives the peers' group,
+ * mirror and survey messages.
  */
 public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Groups.Known> {
     /** The time limit for listing the storage of this appliance. */
@@ -79,11 +79,13 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     /** The names of all groups. */
     public record Names(Consumer<List<String>> reply) {}
 
-    /** Requests the survey of a peer or of this appliance. A peer may never answer. */
+    /**
+     * Requests a survey (NICs and, optionally, storage) from a peer or from this appliance. A peer might never answer.
+     */
     public record Survey(
             String appliance, boolean storage, Optional<GroupDefinition> group, CompletableFuture<SurveyView> reply) {}
 
-    /** Sends a peer a request about a replica's backing. The peer may refuse it, or never answer. */
+    /** Sends a peer a request about a replica's backing. The peer might refuse it or never answer. */
     public record AskReplica(
             String appliance,
             Volume volume,
@@ -243,7 +245,8 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
             lookUpAccounts();
         }
         services.tell(new Services.Serving(c.group(), c.definition()));
-        // A standby owns no resources, but its lease gate needs the group's addresses, and it must create the users.
+        // Fetch the group's state even on a standby, which owns no resources. A standby still needs the group's
+        // addresses for its lease gate, and must create the group's users.
         CompletableFuture<GroupViews.Known> shown = new CompletableFuture<>();
         var unused = shown.thenAccept(view -> self.tell(new Changed(c.group(), view.state())));
         member(c.group()).tell(new GroupMember.Show(shown));

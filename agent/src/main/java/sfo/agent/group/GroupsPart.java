@@ -40,7 +40,9 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.Hello;
 import sfo.protocol.peer.PeerMessage;
 
-/** Groups, sagas, mirrors and config backups as a part of an agent. The step runner outlives the actor systems. */
+/**
+ * The agent part that runs groups, sagas, mirrors and config backups. Its step runner survives actor system restarts.
+ */
 public final class GroupsPart implements Part {
     private static final Logger LOG = LoggerFactory.getLogger(GroupsPart.class);
     private static final Duration END_OF_LINKS = Duration.ofSeconds(15);
@@ -71,7 +73,7 @@ public final class GroupsPart implements Part {
         }
     }
 
-    /** Runs on a thread of the hello client. */
+    /** Passes the claims in a peer's hello to the local groups. Runs on a thread of the hello client. */
     private void sighted(HelloWatch.Sighting sighting) {
         ActorRef<Object> registry = groups;
         if (registry != null) {
@@ -177,7 +179,7 @@ public final class GroupsPart implements Part {
         return List.copyOf(claims.values());
     }
 
-    /** Lets each group arrange with its peers that the stop pauses no client. */
+    /** Lets each group coordinate with its peers before the agent stops, so that clients see no pause. */
     @Override
     public void beforeStop() {
         ActorRef<Object> registry = groups;
@@ -220,7 +222,8 @@ public final class GroupsPart implements Part {
     private record ToPeers(AgentContext agent, Detour detour) implements GroupEnvironment.Peers {
         @Override
         public void tell(String appliance, PeerMessage message) {
-            // A group may name an appliance that has been removed from the settings. Drop those messages.
+            // Drop messages to unknown appliances. A group can still name an appliance that was removed from the
+            // settings.
             if (agent.peerRegistry()
                     .find(appliance)
                     .filter(peer -> !detour.offer(peer, message))

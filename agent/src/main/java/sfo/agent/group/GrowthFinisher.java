@@ -39,8 +39,8 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
     /** The time limit for growing a file system, which takes minutes at many terabytes. */
     private static final Duration LIMIT = Duration.ofHours(1);
     /**
-     * The timeout for the replica's answer. It exceeds the time in which a replica accepts a request and waits for its
-     * primary, so a late request cannot mislead the replica.
+     * The timeout for the replica's answer. It is longer than the period during which the replica accepts a request and
+     * then waits for the primary, so the replica cannot act on a request that has timed out here.
      */
     private static final Duration ANSWER = Duration.ofSeconds(16);
 
@@ -98,7 +98,10 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
         return this;
     }
 
-    /** Returns the errors. One volume's failure does not hold up the others. */
+    /**
+     * Finishes the pending growth of each volume, and returns the errors. One volume's failure does not stop the
+     * others.
+     */
     private String finishAll(Assignment assignment) {
         String group = assignment.group().name();
         List<String> failed = new ArrayList<>();

@@ -116,8 +116,8 @@ final class MirrorTasks {
     }
 
     /**
-     * Closes the links together. No volume writes standalone while another still reaches its replica, so the replicas
-     * stay crash-consistent.
+     * Closes the mirror links of several volumes together. No volume continues standalone while another volume is still
+     * replicating, so the replicas stay crash-consistent with each other.
      */
     private void endLinks(String group, List<Link> links) throws HostException {
         List<Link> rest = links.subList(1, links.size());

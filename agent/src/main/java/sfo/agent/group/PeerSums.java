@@ -18,7 +18,7 @@ interface PeerSums {
     Duration LIMIT = Timings.SPIN_UP.plusSeconds(30);
     int TRIES = 3;
 
-    /** Sends the request. The stage may never complete. */
+    /** Sends the request. The returned stage never completes if the peer does not answer. */
     CompletionStage<List<Long>> ask(String appliance, String group, Volume volume, long first, int count);
 
     /** Blocks until the peer answers, and retries after a timeout. */

@@ -55,7 +55,7 @@ final class PendingRequests {
         }
     }
 
-    /** Reports each change of a step once. */
+    /** Reports a saga's progress to the requester. Each change of a step is reported only once. */
     void moved(String requestId, String saga, SagaState state) {
         @Nullable Waiting who = wishes.get(requestId);
         if (who == null) {
@@ -68,7 +68,7 @@ final class PendingRequests {
             boolean news = !step.equals(who.shown().put(step.id(), step));
             Resource resource = state.plan().step(step.id()).orElseThrow().resource();
             boolean reverts = step.state().equals("undoing") || step.state().equals("undone");
-            // A check changed nothing, so there is nothing to show when it is reverted.
+            // Do not show the revert of a verification step, because that step changed nothing.
             boolean shown =
                     reverts ? !resource.isProof() : !inherited && !step.state().equals("waiting");
             if (news && shown) {

@@ -12,8 +12,8 @@ import sfo.protocol.peer.MirrorMessage;
 import sfo.protocol.peer.PeerMessage;
 
 /**
- * Asks peers for checksums of their backing, which need not be a replica yet. It is not an actor, because a resync
- * continues while the actor system restarts. Thread-safe.
+ * Asks a peer for checksums of a volume's backing storage, even if that storage is not a replica yet. This class is not
+ * an actor, because a resync must continue while the actor system restarts. Thread-safe.
  */
 public final class ReplicaChecksums implements PeerSums {
     private final String self;

@@ -30,7 +30,7 @@ final class ReplicaComparer {
     private static final int UNEQUAL = 256;
 
     private static final Duration LIMIT = Timings.SPIN_UP.plusSeconds(30);
-    /** The longest time in which a repair may copy nothing. */
+    /** A repair times out if it copies nothing for this long. */
     private static final Duration REPAIR_LIMIT = Duration.ofHours(1);
 
     private static final Duration PAUSE = Duration.ofMillis(500);
@@ -53,7 +53,7 @@ final class ReplicaComparer {
         Optional<Comparison.OnlineVerification> of(String group, Volume volume) throws HostException;
     }
 
-    /** Throws when the service may not run any longer. */
+    /** Throws if the auto-service is no longer allowed to run. */
     @FunctionalInterface
     interface GoOn {
         void check() throws HostException;
@@ -114,7 +114,7 @@ final class ReplicaComparer {
             if (unequal.size() >= UNEQUAL || !more) {
                 restless += settle(other, group, volume, unequal, different, goOn);
             }
-            // Leave half of the disks' time to clients.
+            // Pause for as long as the batch took, so that clients get half of the disks' time.
             LockSupport.parkNanos(System.nanoTime() - begun);
         }
         MirrorState now = state(group.name(), volume);

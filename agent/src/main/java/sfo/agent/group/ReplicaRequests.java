@@ -14,12 +14,12 @@ import sfo.protocol.peer.MirrorMessage;
 
 /** Carries out a request to check, wipe, create, grow or discard a replica's backing on this appliance. */
 public final class ReplicaRequests {
-    /** The longest time without progress. An unused disk may first have to spin up. */
+    /** The work times out after this long without progress. The limit allows for an idle disk to spin up. */
     private static final Duration LIMIT = Timings.SPIN_UP.plusSeconds(30);
 
     private ReplicaRequests() {}
 
-    /** The call for work on a replica's backing. */
+    /** Creates the Call for work on a replica's backing. Its deadline is extended while the work makes progress. */
     public static Call call(Mirror mirror, String group, Volume volume) {
         return mirror.whileProgressing(group, volume, Call.within(LIMIT));
     }

@@ -55,7 +55,7 @@ final class ServiceRunner {
     /**
      * The result of a run.
      *
-     * @param taken whether the service is not allowed to run here
+     * @param taken true if this appliance has lost the right to run the service
      */
     record End(ServiceHistory history, boolean taken) {}
 
@@ -67,7 +67,7 @@ final class ServiceRunner {
      */
     record Read(Optional<ServiceHistory> history, boolean allowed, String trouble) {}
 
-    /** Ends the commands that an earlier agent left, and reads the history. The stage never fails. */
+    /** Ends any commands left running by a previous agent, and reads the history. The returned stage never fails. */
     CompletionStage<Read> history(String group, AutoService service) {
         return CompletableFuture.supplyAsync(
                 () -> {
@@ -113,7 +113,10 @@ final class ServiceRunner {
         }
     }
 
-    /** Stores the history and returns any error. A full volume must not prevent a run that would free space. */
+    /**
+     * Stores the history. An error is returned instead of thrown, so that a full volume does not prevent a run that
+     * would free space.
+     */
     private Optional<String> storeHistory(String group, AutoService service, ServiceHistory history) throws TakenAway {
         try {
             host.keep(group, service, history, Call.within(INSPECT_TIMEOUT));

@@ -37,13 +37,16 @@ import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.model.ServiceRun;
 
 /**
- * Runs the auto-services of the groups that this appliance serves, by the {@link Timetable}. Their history is stored on
- * the volumes, so it fails over with them.
+ * Runs the auto-services of the groups that this appliance serves, as scheduled by the {@link Timetable}. Each
+ * service's history is stored on its volume, so the history survives a failover.
  */
 public final class Services extends AbstractBehavior<Services.Command> {
-    /** The retry interval for a service that cannot be read or may not run yet. */
+    /** The retry interval if a service's history cannot be read, or the service is not yet allowed to run. */
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
-    /** The longest time between checks. No event reports a changed clock or a destination that has returned. */
+    /**
+     * The longest time between checks for due services. Polling is needed because no event reports that the clock has
+     * changed or that a destination is reachable again.
+     */
     private static final Duration MAX_CHECK_INTERVAL = Duration.ofMinutes(1);
 
     sealed interface Command {}
@@ -63,7 +66,7 @@ public final class Services extends AbstractBehavior<Services.Command> {
 
     private record Loaded(Key key, AutoService service, ServiceRunner.Read read) implements Command {}
 
-    /** @param taken whether the service is not allowed to run here */
+    /** @param taken true if this appliance has lost the right to run the service */
     private record Ended(Key key, AutoService service, ServiceHistory history, boolean taken) implements Command {}
 
     private record Load(Key key, AutoService service) implements Command {}
@@ -75,9 +78,9 @@ public final class Services extends AbstractBehavior<Services.Command> {
     /**
      * A service of a group that is served here.
      *
-     * @param history empty until it was read
+     * @param history empty until the history has been read
      * @param tried whether a read was attempted
-     * @param trouble why it could not be read
+     * @param trouble why the history could not be read
      */
     private record Known(
             AutoService service, Optional<ServiceHistory> history, boolean running, boolean tried, String trouble) {
@@ -102,8 +105,8 @@ public final class Services extends AbstractBehavior<Services.Command> {
     private final Map<Key, CompletableFuture<Answer>> waiting = new HashMap<>();
 
     /**
-     * @param peers other appliances that a destination may be on
-     * @param isSilent whether a peer does not answer now
+     * @param peers the other appliances, which can be a service's destination
+     * @param isSilent tests whether a peer is currently unresponsive
      */
     static Behavior<Command> create(
             String self,
@@ -263,7 +266,8 @@ public final class Services extends AbstractBehavior<Services.Command> {
     }
 
     /**
-     * Runs the service, after reading its history if necessary, as for a service that was just created or taken over.
+     * Runs the service. First reads its history if that is not loaded yet, for example just after the service was
+     * created or taken over.
      */
     private Behavior<Command> loadAndRun(RunNow c) {
         Key key = new Key(c.group(), c.name());

@@ -22,7 +22,9 @@ import sfo.agent.rules.group.GroupState;
 import sfo.protocol.events.GroupEvent;
 import sfo.protocol.events.SagaEvent;
 
-/** Akka's LevelDB journal, which also compacts an entity after a number of edits and removes old operations. */
+/**
+ * Extends Akka's LevelDB journal to compact an entity's events after a number of edits, and to remove old operations.
+ */
 @SuppressWarnings("deprecation") // The LevelDB journal is a requirement; see ADR 0004.
 public final class CompactingJournal extends LeveldbJournal {
     private static final Logger LOG = LoggerFactory.getLogger(CompactingJournal.class);

@@ -10,8 +10,8 @@ import org.iq80.leveldb.WriteBatch;
 import org.iq80.leveldb.WriteOptions;
 
 /**
- * Replaces each run of {@link Obsolete} events by one placeholder, so that a missing event still shows as a gap. The change
- * of an entity is atomic and durable.
+ * Replaces each consecutive series of {@link Obsolete} events with one placeholder. The placeholder distinguishes
+ * compacted events from lost events, which leave a gap. Each entity is compacted atomically and durably.
  */
 final class Compaction {
     /** The minimum number of obsolete events for a compaction. */

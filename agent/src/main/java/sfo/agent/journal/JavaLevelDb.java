@@ -22,12 +22,13 @@ import org.jspecify.annotations.Nullable;
 import sfo.ops.exec.Durable;
 
 /**
- * The Java port of LevelDB, with the flushes and log checks that it lacks. It still neither verifies the checksums of
- * tables nor rebuilds a manifest, so only agents on the embedded adapters use it (ADR 0004).
+ * Wraps the Java port of LevelDB, and adds the flushes and log checks that the port lacks. It still cannot verify table
+ * checksums or rebuild a manifest, so only agents with the embedded adapters use it (ADR 0004).
  */
 final class JavaLevelDb implements DBFactory {
     static {
-        // The memory-mapped log flushes only its current mapping, although a record may have begun in the previous one.
+        // Disable the memory-mapped log. It flushes only its current mapping, and so can miss the start of a record
+        // that began in the previous mapping.
         System.setProperty("leveldb.mmap", "false");
     }
 
@@ -69,7 +70,10 @@ final class JavaLevelDb implements DBFactory {
         }
     }
 
-    /** Fails unless the damage was in the logs, which {@link JournalLog} has repaired by now. */
+    /**
+     * Only verifies the database. {@link JournalLog} has already repaired the logs, and other damage cannot be
+     * repaired.
+     */
     @Override
     public void repair(File directory, Options options) throws IOException {
         verify(directory.toPath());
@@ -88,7 +92,10 @@ final class JavaLevelDb implements DBFactory {
             this.directory = directory.toPath();
         }
 
-        /** Also flushes the directory, which the Java port never does, although any write may start a new log file. */
+        /**
+         * After a synchronous write, also flushes the directory, because the write may have started a new log file. The
+         * Java port never flushes it.
+         */
         @Override
         public Snapshot writeInternal(WriteBatchImpl updates, WriteOptions options) {
             Snapshot snapshot = super.writeInternal(updates, options);
@@ -102,7 +109,10 @@ final class JavaLevelDb implements DBFactory {
             return snapshot;
         }
 
-        /** Uses 0xff for an open end. The journal's keys begin with a positive integer, so they all sort before it. */
+        /**
+         * Uses the key 0xff if {@code end} is null. All journal keys sort before 0xff, because they begin with a
+         * positive integer.
+         */
         @Override
         public void compactRange(byte @Nullable [] begin, byte @Nullable [] end) {
             Slice first = new Slice(begin == null ? new byte[0] : begin);

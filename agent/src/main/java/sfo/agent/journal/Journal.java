@@ -244,8 +244,8 @@ public final class Journal {
     }
 
     /**
-     * Copies the damaged journal before a repair. After a failed repair, the earlier copy is reused, because systemd
-     * restarts the agent every second.
+     * Copies the damaged journal before a repair. After a failed repair, reuses the earlier copy. Otherwise copies
+     * would pile up, because systemd restarts the agent every second.
      */
     private Path safetyCopy(Exception found, Instant now) throws IOException {
         Path marker = folder.resolve(REPAIRING);

@@ -37,7 +37,7 @@ final class JournalEntry {
                 : Optional.of(new JournalEntry(stored.getKey(), PersistentMessage.parseFrom(stored.getValue())));
     }
 
-    /** Sorts before all keys of the entity. */
+    /** Returns a key that sorts before all of the entity's keys. */
     static byte[] firstKey(int entity) {
         return ByteBuffer.allocate(KEY_BYTES).putInt(entity).array();
     }

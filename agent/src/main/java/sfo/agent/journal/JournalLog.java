@@ -14,11 +14,11 @@ import java.util.zip.CRC32C;
 import sfo.ops.exec.Durable;
 
 /**
- * A LevelDB log file, which holds the writes since the last table. LevelDB's own repair does not verify its
- * checksums and so accepts a partly written or altered event. This class removes such events first.
+ * A LevelDB log file, which holds the writes that are not yet in a table. LevelDB's own repair does not verify the
+ * log's checksums, so it accepts a partly written or altered event. This class removes such events before that repair.
  *
- * <p>The file consists of 32 KiB blocks of fragments: checksum, length, type (full, first, middle, last) and data. The
- * rest of a block is zeros if it is too small for a header or was never written.
+ * <p>The file consists of 32 KiB blocks of fragments. Each fragment has a checksum, a length, a type (full, first,
+ * middle, last) and data. The rest of a block is zeros if it is too small for a header or was never written.
  */
 final class JournalLog {
     private static final int BLOCK = 32 << 10;
@@ -82,7 +82,7 @@ final class JournalLog {
         return true;
     }
 
-    /** Whether the fragment is shorter than its header says, and its bytes contain no intact fragment. */
+    /** Whether a crash cut the fragment short: it is shorter than its header says, and contains no intact fragment. */
     private static boolean isTorn(byte[] bytes, Fragment last) {
         int written = bytes.length;
         while (written > last.at() && bytes[written - 1] == 0) {
@@ -91,7 +91,8 @@ final class JournalLog {
         if (last.good() || last.end() <= written) {
             return false;
         }
-        // The checksum does not cover the length, so it still finds the end of a fragment with a corrupt length.
+        // Try the checksum at every possible end. It does not cover the length field, so a match means that the
+        // fragment is complete and only its length is corrupt.
         CRC32C crc = new CRC32C();
         for (int i = last.at() + 6; i < written; i++) {
             crc.update(bytes[i]);

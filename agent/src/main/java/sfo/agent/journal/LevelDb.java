@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.startup.NativeLibraries;
 
-/** Chooses this JVM's implementation of LevelDB. Each reads the other's files. */
+/** Chooses between the native and Java implementations of LevelDB. Each can read the other's files. */
 public final class LevelDb {
     private static final Logger LOG = LoggerFactory.getLogger(LevelDb.class);
 

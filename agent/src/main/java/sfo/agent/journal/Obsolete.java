@@ -15,8 +15,8 @@ import sfo.protocol.events.SagaEvent;
 import sfo.protocol.events.StoredEvent;
 
 /**
- * Finds the events of one entity that do not affect its final state: definitions and plan changes that later ones replaced.
- * Every edit of a group stores both in full.
+ * Finds an entity's events that no longer affect its final state: superseded definitions and superseded plan changes.
+ * They accumulate because every edit of a group stores a full definition and a full plan.
  */
 final class Obsolete {
     /** The number of recent definitions to keep, as a fallback if a repair loses the newest events. */
@@ -54,8 +54,8 @@ final class Obsolete {
     private final Deque<Span> definitions = new ArrayDeque<>();
 
     /**
-     * The replayed state, used only to track skipped resources. A definition that changed the list of skipped resources
-     * is kept, because that change outlasts the definition.
+     * The replayed state, used only to track skipped resources. A definition that removed an entry from the list of
+     * skipped resources is kept, because that removal stays in effect under later definitions.
      */
     private GroupState group = GroupState.EMPTY;
 
@@ -104,7 +104,8 @@ final class Obsolete {
         intent = Optional.empty();
         if (entry.is(SagaEvent.AdjustIntended.class)) {
             intent = Optional.of(Span.of(entry));
-            // A change that adds a step stores that step's pre-image, which a later undo needs.
+            // Note whether the change adds a step. If it does and it succeeds, its event must be kept: the event holds
+            // the prior state of the step's resource, which a later undo needs.
             addsSteps = !entry.tail(80).contains("\"before\":{},\"at\"");
         } else if (entry.is(SagaEvent.AdjustEnded.class)
                 && open.isPresent()

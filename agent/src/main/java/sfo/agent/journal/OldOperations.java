@@ -19,10 +19,10 @@ final class OldOperations {
     /** The most sagas to remove in one run, because a run blocks all writes to the journal. */
     private static final int MOST_PER_RUN = 20;
 
-    /** The sagas that this agent need not look up again. */
+    /** The sagas that are known to be removed already, so that later runs skip them. */
     private final Set<String> gone = new HashSet<>();
 
-    /** @param entities gives the number of the entity with a persistence ID */
+    /** @param entities maps a persistence ID to the entity's number in the database */
     void remove(DB db, int group, ToIntFunction<String> entities) throws IOException {
         List<String> opened = new ArrayList<>();
         List<String> serving = new ArrayList<>();
@@ -58,7 +58,7 @@ final class OldOperations {
         void visit(JournalEntry entry) throws IOException;
     }
 
-    /** Returns the number of the entity's events. */
+    /** Visits each of the entity's events, and returns how many there are. */
     private static int forEach(DB db, int entity, Visitor visitor) throws IOException {
         int events = 0;
         try (DBIterator all =

@@ -11,8 +11,8 @@ import org.iq80.leveldb.impl.VersionEdit;
 import org.iq80.leveldb.util.Slice;
 
 /**
- * Prepares a journal of the Java LevelDB for the native library. The Java port records a compacted table as four bytes
- * longer than it is, and the native library looks for the table's footer at the recorded size.
+ * Makes a journal written by the Java LevelDB readable by the native library. The Java port records a compacted table's
+ * size as four bytes too large, so the native library would look for the table's footer in the wrong place.
  */
 final class TableSizes {
     private static final String MARKER = "WRITTEN-BY-JAVA";
@@ -24,8 +24,8 @@ final class TableSizes {
     }
 
     /**
-     * Corrects the recorded table sizes, if the journal has the marker file. The manifest is replaced atomically, and a
-     * repetition is harmless.
+     * Corrects the recorded table sizes if the marker file shows that the Java port wrote the journal. The manifest is
+     * replaced atomically, and the method is idempotent.
      */
     static void correct(Path journal) throws IOException {
         if (!Files.exists(journal.resolve(MARKER))) {
