@@ -20,7 +20,10 @@ import javax.naming.ldap.LdapName;
 import sfo.config.load.Settings;
 import sfo.protocol.model.ConfigBackup;
 
-/** Signs this appliance's backups with its RSA key, and checks those of others against the authority. */
+/**
+ * Signs this appliance's backups with its RSA key, and verifies other appliances' backups against the certificate
+ * authority.
+ */
 final class BackupSeal {
     private static final String ALGORITHM = "SHA256withRSA";
 
@@ -52,8 +55,8 @@ final class BackupSeal {
     }
 
     /**
-     * Why the signature or certificate is invalid, if it is. The certificate's dates are ignored: a backup must stay
-     * usable after they expire, and an appliance's wrong clock must not block a failover.
+     * Returns why the signature or certificate is invalid, or empty if both are valid. The certificate's dates are
+     * ignored: a backup must stay usable after the certificate expires, and a wrong clock must not block a failover.
      */
     Optional<String> fault(ConfigBackup backup, String appliance) {
         return fault(backup, appliance, false);

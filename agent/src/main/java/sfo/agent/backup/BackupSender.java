@@ -22,7 +22,11 @@ import sfo.protocol.model.BackupHeader;
 import sfo.protocol.model.BackupRef;
 import sfo.protocol.peer.BackupMessage;
 
-/** Makes sure that one peer has the newest backup of this appliance; {@link PeerInbox} receives that of the peer. It finds the peer by address, and keeps comparing what the peer reports with what it should hold, so lost messages and restarts do no harm. */
+/**
+ * Makes sure that one peer has this appliance's newest backup. {@link PeerInbox} handles the opposite direction. The
+ * sender finds the peer by address, and keeps comparing the backup that the peer reports with the newest backup, so
+ * lost messages and restarts do no harm.
+ */
 final class BackupSender extends AbstractBehavior<BackupSender.Command> {
     private static final int CHUNK = 64 << 10;
     /** A delivery restarts if a responding peer does not confirm it within this time. */
@@ -105,7 +109,7 @@ final class BackupSender extends AbstractBehavior<BackupSender.Command> {
         return "link-" + peer;
     }
 
-    /** @param owner told of each change of the peer's state, and after each probe */
+    /** @param owner receives the peer's state after each change and after each probe */
     static Behavior<Command> create(
             String self, Settings.Peer peer, SerialVault vault, Backups.Pace pace, ActorRef<State> owner) {
         return Behaviors.setup(context ->

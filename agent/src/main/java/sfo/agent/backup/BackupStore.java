@@ -93,7 +93,7 @@ final class BackupStore {
         Files.deleteIfExists(folder.resolve(PINS).resolve(saga));
     }
 
-    /** The protected backups, by saga. */
+    /** The backups that are protected from deletion, keyed by the saga that uses them. */
     Map<String, BackupRef> held() throws IOException {
         Map<String, BackupRef> held = new HashMap<>();
         for (Path pin : children(folder.resolve(PINS))) {
@@ -175,7 +175,7 @@ final class BackupStore {
         }
     }
 
-    /** A rename is durable only after its directory is synced. */
+    /** Syncs a directory, which makes the renames in it durable. */
     private static void sync(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);

@@ -51,7 +51,7 @@ final class BackupVault {
 
     private record Loaded(BackupHeader header, ConfigBackup backup, Inventory inventory) {}
 
-    /** Verifies all stored backups. {@code changed} receives each appliance's newest valid one. */
+    /** Verifies all stored backups. {@code changed} is called with each appliance's newest valid backup. */
     BackupVault(Settings settings, Clock clock, Consumer<Backups.NewestGood> changed) throws IOException {
         this.settings = settings;
         this.clock = clock;
@@ -120,7 +120,10 @@ final class BackupVault {
         return index.newestGood(appliance);
     }
 
-    /** The positions of an offered backup's missing parts; empty if the backup is already stored. */
+    /**
+     * Returns the indexes of the offered backup's parts that the peer must still send. Returns an empty Optional if the
+     * backup is already stored.
+     */
     Optional<List<Integer>> lacking(String peer, String offered) throws IOException, BadBackup {
         BackupHeader header = headerOf(peer, offered);
         if (holds(header)) {
@@ -261,8 +264,8 @@ final class BackupVault {
     }
 
     /**
-     * Whether this backup is already the newest valid one. Throws if it is older, or has the same number but other
-     * content.
+     * Whether the received backup is already stored as the newest valid backup. Throws if it is older than the stored
+     * backup, or has the same number but different content.
      */
     private boolean holds(BackupHeader received) throws BadBackup {
         Optional<Kept> newest = newest(received.appliance());

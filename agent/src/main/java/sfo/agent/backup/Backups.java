@@ -47,7 +47,10 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     public sealed interface Command {}
 
-    /** The current inventory, sent at startup and after each change. Periodic backups begin after the first. */
+    /**
+     * The current inventory, sent at startup and after each change. Periodic backups begin once the first inventory has
+     * arrived.
+     */
     public record InventoryChanged(Inventory inventory) implements Command {}
 
     /** An appliance was added to the peers in the settings. */
@@ -61,7 +64,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     public record Show(String appliance, long sequence, ActorRef<StatusReply<Inventory>> replyTo) implements Command {}
 
-    /** Requests the text of a backup's file, by default that of the newest valid backup. */
+    /** Requests the text of a backup file. Without a sequence number, the newest valid backup is used. */
     public record Export(String appliance, OptionalLong sequence, ActorRef<StatusReply<String>> replyTo)
             implements Command {}
 
@@ -78,7 +81,10 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     /** Requests the backup of {@code appliance} to use for a failover of {@code group}. */
     public record NewestFor(String appliance, String group, ActorRef<StatusReply<Found>> replyTo) implements Command {}
 
-    /** Protects a backup that an open saga uses from deletion until {@link Release}, even across restarts. */
+    /**
+     * Protects a backup from deletion while a saga uses it. The protection lasts until {@link Release}, even across
+     * restarts.
+     */
     public record Hold(String saga, BackupRef ref, ActorRef<StatusReply<BackupRef>> replyTo) implements Command {}
 
     /** Ends a {@link Hold}. An unknown saga is ignored. */
@@ -113,9 +119,10 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     /**
      * @param hello the interval between hello messages
-     * @param silent the silence after which a peer is unreachable; also the interval for repeating an offer
+     * @param silent how long a peer may be silent before it counts as unreachable; also the interval for repeating an
+     *     offer
      * @param answer how long {@link BackupNow} waits for any response from a peer
-     * @param round how long it waits for a responding peer to store the backup
+     * @param round how long BackupNow waits for a responding peer to store the backup
      */
     public record Pace(Duration hello, Duration silent, Duration answer, Duration round) {
         public static final Pace USUAL =
@@ -146,7 +153,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     /** The result of a background task: an error to log, or empty. */
     private record Logged(String text) implements Command {}
 
-    /** Spawn it under the same path on every appliance, because the senders address each other by path. */
+    /** This actor must have the same path on every appliance, because its senders address each other by path. */
     public static Behavior<Command> create(Settings settings) {
         return create(settings, Pace.USUAL, Clock.systemUTC());
     }

@@ -27,8 +27,8 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
     /**
      * The peer's sender asks which backup is stored here.
      *
-     * @param producer the source of its deliveries
-     * @param fresh whether the sender is new or was unreachable, so that unconfirmed deliveries are requested again
+     * @param producer the source of the sender's deliveries
+     * @param fresh true if the sender is new or was unreachable; the inbox then requests unconfirmed deliveries again
      */
     record Hello(String producer, boolean fresh) implements Command {}
 
@@ -101,7 +101,9 @@ final class PeerInbox extends AbstractBehavior<PeerInbox.Command> {
         return this;
     }
 
-    /** If the work fails, replies with a refusal and then with the backup that is stored. */
+    /**
+     * Runs the work on the vault. If it fails, sends the peer a refusal and then reports which backup is stored here.
+     */
     private void handle(
             long epoch,
             long sequence,

@@ -33,7 +33,10 @@ final class SerialVault {
         this.opening = opening;
     }
 
-    /** Fails with the task's exception. If the vault cannot be opened, the next task tries again. */
+    /**
+     * Queues a task. If the task throws, the returned stage fails. If the vault cannot be opened, the next task tries
+     * to open it again.
+     */
     synchronized <T> CompletionStage<T> ask(Work<T> work) {
         CompletableFuture<T> next = last.handleAsync((done, failed) -> run(work), blocking);
         last = next;

@@ -41,7 +41,7 @@ final class ActorSystems implements AutoCloseable {
     private static final Duration PEER_TCP_TIMEOUT = Duration.ofSeconds(20);
 
     private static final long RETRY_MILLIS = 1000;
-    /** A normal shutdown of an actor system takes less than two seconds. */
+    /** How long an actor system's shutdown may take before it counts as stuck. It normally takes under two seconds. */
     private static final long STUCK_MILLIS = 3000;
 
     private final Settings settings;
@@ -72,7 +72,7 @@ final class ActorSystems implements AutoCloseable {
     /**
      * Starts an actor system.
      *
-     * @throws RuntimeException if it cannot start; only restarts are retried
+     * @throws RuntimeException if it cannot start; the agent retries a failed restart, but not a failed first start
      */
     void start() {
         cluster = Optional.empty();

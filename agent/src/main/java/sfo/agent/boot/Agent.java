@@ -216,7 +216,10 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
         return all;
     }
 
-    /** Stops the actors, parts and hello endpoint, and releases the lock. The groups stop only at a system shutdown. */
+    /**
+     * Stops the actors, parts and hello endpoint, and unlocks the data directory. The groups keep serving, unless the
+     * operating system is shutting down.
+     */
     @Override
     public void close() {
         systems.end();

@@ -10,7 +10,10 @@ import sfo.ops.exec.Exec;
 import sfo.ops.linux.LinuxHost;
 import sfo.ops.linux.LogLimit;
 
-/** Starts the process that limits the logs of a real appliance's servers. The agent also works without it. */
+/**
+ * On a Linux host, starts the process that limits the size of the servers' logs. The agent also works without that
+ * process.
+ */
 record LogLimitPart(Host host) implements Part {
     @Override
     public void open(AgentContext agent) {

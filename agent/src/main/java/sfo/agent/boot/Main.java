@@ -114,10 +114,10 @@ public final class Main implements Runnable {
     }
 
     /**
-     * Runs an agent until the JVM is told to end (SIGTERM, SIGINT), and then exits with 0.
+     * Runs an agent until the JVM receives SIGTERM or SIGINT, and then exits with 0.
      *
-     * @throws SettingsErrors if the settings break rules
-     * @throws StartRefused if it can't start
+     * @throws SettingsErrors if the settings are invalid
+     * @throws StartRefused if the agent cannot start
      */
     public static void run(Path config) {
         run(config, Parts::of);

@@ -85,7 +85,10 @@ final class MonitoringPart implements Part {
         return List.of(sync.endpoint());
     }
 
-    /** Starts the HTTP server. A failure does not stop the agent, which the groups need even without a dashboard. */
+    /**
+     * Starts the HTTP server. If that fails, the agent keeps running, because the groups need it even without a
+     * dashboard.
+     */
     private void listen(Monitoring.Http http, Routes routes) {
         String address = http.listen().getHostString() + ":" + http.listen().getPort();
         try {

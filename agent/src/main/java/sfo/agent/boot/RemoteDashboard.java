@@ -17,7 +17,7 @@ import sfo.config.load.Settings;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.peer.SharedSettings;
 
-/** The HTTPS listener on the agent's own address that {@code sfo dashboard set --remote on} asks for. */
+/** The dashboard's HTTPS listener on the agent's own address. {@code sfo dashboard set --remote on} enables it. */
 final class RemoteDashboard implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteDashboard.class);
 

@@ -25,8 +25,8 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
 
 /**
- * When the operating system shuts down, moves each group that has automatic failover to its standby. The standby would
- * take over anyway, but later, and that would count towards the limit on automatic failovers. A group that is not moved
+ * When the operating system shuts down, moves each group that has automatic failover to its standby. Otherwise the
+ * standby would fail over later, which would count towards the limit on automatic failovers. A group that is not moved
  * is stopped as usual.
  */
 final class ShutdownHandover implements Part {

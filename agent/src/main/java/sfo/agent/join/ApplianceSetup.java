@@ -36,8 +36,8 @@ import sfo.protocol.peer.Introduction;
 import sfo.protocol.peer.JoinRequest;
 
 /**
- * Creates a new appliance's settings and keys. They are written to a private directory and checked as the agent would
- * check them. Only then are they linked into place, which fails rather than replace a file.
+ * Creates a new appliance's settings and keys. The files are first written to a private directory and pass the agent's
+ * own checks there. They are then hard-linked into place, because a link cannot overwrite an existing file.
  */
 public final class ApplianceSetup implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ApplianceSetup.class);
@@ -51,7 +51,7 @@ public final class ApplianceSetup implements AutoCloseable {
         staging = Files.createTempDirectory(Files.createDirectories(appliance.directory()), ".setup");
     }
 
-    /** @throws JoinRefused if the directory already has settings, a CA or one of the other files */
+    /** @throws JoinRefused if the directory already contains settings, a CA or a file named in {@code others} */
     public static void refuseExisting(Path directory, List<String> others) throws JoinRefused {
         List<String> existing = Stream.concat(
                         Stream.of(

@@ -20,7 +20,10 @@ import sfo.protocol.json.Json;
 import sfo.protocol.peer.Introduction;
 import sfo.protocol.peer.JoinRequest;
 
-/** Redeems a token. Its secret is sent only after the server has proved that it is a member of the pinned CA. */
+/**
+ * Redeems a join token. The token's secret is sent only after the server has presented a member certificate from the CA
+ * that the token pins.
+ */
 final class JoinClient {
     private static final Duration CONNECT = Duration.ofSeconds(10);
     private static final Duration ANSWER = Duration.ofSeconds(40);

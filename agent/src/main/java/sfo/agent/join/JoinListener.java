@@ -22,7 +22,9 @@ import sfo.config.load.Settings;
 import sfo.protocol.json.Json;
 import sfo.protocol.peer.JoinRequest;
 
-/** The join port: HTTPS without client certificates, which new appliances do not have yet. */
+/**
+ * Listens on the join port. It uses HTTPS without client certificates, because a new appliance has no certificate yet.
+ */
 final class JoinListener {
     private static final Logger log = LoggerFactory.getLogger(JoinListener.class);
     private static final int MAX_REQUEST_BYTES = 16 << 10;

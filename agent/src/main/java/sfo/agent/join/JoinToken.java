@@ -18,7 +18,7 @@ public record JoinToken(String secret, String pin, String host, int port) {
     /** A newly issued token. Its text is shown only once. */
     public record Issued(String token, Instant expires) {}
 
-    /** @throws Invalid without repeating the text, which may be a secret */
+    /** @throws Invalid if the token is malformed; the message omits the text, which may be a secret */
     public static JoinToken parse(String text) {
         Matcher parts = FORM.matcher(text.strip());
         int port = parts.matches() ? Integer.parseInt(parts.group(4)) : 0;

@@ -27,11 +27,14 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.peer.RenewalRequest;
 import sfo.protocol.peer.WebCertificateRequest;
 
-/** Obtains renewed certificates from whichever appliance has the CA's key, and issues them if this one has it. */
+/**
+ * Obtains renewed certificates from the appliance that has the CA's key. On that appliance, this class also issues
+ * them.
+ */
 public final class Renewals {
     private static final Logger log = LoggerFactory.getLogger(Renewals.class);
 
-    /** @param issuer the appliance that signed them */
+    /** @param issuer the appliance that signed the certificates */
     public record Issued(String issuer, Certificates certificates) {}
 
     private final Settings settings;

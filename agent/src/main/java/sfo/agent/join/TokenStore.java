@@ -22,7 +22,9 @@ import sfo.protocol.json.Json;
 final class TokenStore {
     static final String FILE = "join-tokens.json";
 
-    /** @param replaces the known appliance that may join again, if the token is for that */
+    /**
+     * @param replaces the known appliance that may rejoin with this token; empty if the token is for a new appliance
+     */
     record Entry(String sha256, Instant expires, Optional<String> replaces) {}
 
     record Content(List<Entry> tokens) {}

@@ -5,10 +5,13 @@ import java.util.List;
 import java.util.Optional;
 import sfo.protocol.peer.Hello;
 
-/** Decides from the hello replies which cluster an agent joins, and when it leaves its own. Pure functions. */
+/**
+ * Pure functions that decide, from the peers' hello replies, which cluster an agent joins and when it must leave its
+ * current cluster.
+ */
 final class ClusterPartitions {
     enum Verdict {
-        /** Both are in the same cluster, or soon will be. */
+        /** Stay: this agent and the peer are in the same cluster, or soon will be. */
         STAY,
         /** Restart the actor system and join the peer's cluster. */
         YIELD
@@ -17,7 +20,8 @@ final class ClusterPartitions {
     private ClusterPartitions() {}
 
     /**
-     * The peer to join: the member of the oldest cluster with the lowest name, even if it sees others as unreachable.
+     * Chooses the peer to join: in the oldest cluster, the member whose name sorts first. That member is chosen even if
+     * it reports other members as unreachable.
      */
     static Optional<Hello> toJoin(List<Hello> peers) {
         return peers.stream()
@@ -27,15 +31,16 @@ final class ClusterPartitions {
     }
 
     /**
-     * Whether this agent forms the cluster. The responding appliance with the lowest name does, and the others wait.
+     * Whether this agent forms the cluster. Of the responding appliances, the one whose name sorts first forms it, and
+     * the others wait.
      */
     static boolean formsFirst(String self, List<Hello> peers) {
         return peers.stream().allMatch(peer -> self.compareTo(peer.appliance()) < 0);
     }
 
     /**
-     * Decides whether this agent must leave its cluster for the peer's. Two agents never both yield. The caller must
-     * wait until no saga is open.
+     * Decides whether this agent must leave its cluster and join the peer's. At most one of the two agents yields. The
+     * caller must not act on the verdict while a saga is running.
      */
     static Verdict judge(Hello self, Hello peer) {
         // Ignore a peer that does not list itself as a member. A peer that was just downed may still report its former
@@ -63,8 +68,8 @@ final class ClusterPartitions {
     }
 
     /**
-     * Breaks the tie when each side has downed the other: the higher claim stays, then the larger side, then the lower
-     * name.
+     * Breaks the tie when each side has downed the other. The side with the higher claim stays. If the claims are
+     * equal, the larger side stays, and if the sizes are equal too, the appliance whose name sorts first.
      */
     private static Verdict leftEachOther(Hello self, Hello peer) {
         int order = self.highestClaim().compareTo(peer.highestClaim());

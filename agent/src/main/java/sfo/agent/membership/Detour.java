@@ -30,8 +30,8 @@ import sfo.protocol.peer.Relay;
 public final class Detour {
     private static final Logger LOG = LoggerFactory.getLogger(Detour.class);
     /**
-     * The silence after which the detour is used. It is longer than the heartbeat interval, and shorter than the
-     * silence after which a peer's heartbeat is forgotten.
+     * How long a peer must be silent before messages take the storage network. This is longer than the heartbeat
+     * interval, but shorter than the time after which a peer's last heartbeat expires.
      */
     private static final long SILENCE = Duration.ofMillis(1_500).toNanos();
 
@@ -39,7 +39,7 @@ public final class Detour {
     private static final int MOST_QUEUED = 64;
     private static final int MOST_BYTES = 16 << 20;
 
-    /** Times are by the monotonic clock. */
+    /** The state of the detour to one peer. Times are System.nanoTime() values. */
     private static final class Route {
         final Deque<PeerMessage> queue = new ArrayDeque<>();
         long heardAt = System.nanoTime();

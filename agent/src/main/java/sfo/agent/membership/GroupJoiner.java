@@ -29,10 +29,11 @@ import sfo.config.load.Settings;
 import sfo.protocol.peer.Hello;
 
 /**
- * Joins a peer's cluster, or forms one if no peer answers in time, so any appliance can start alone.
+ * Joins a peer's cluster, or forms a new cluster if no peer answers in time, so any appliance can start alone.
  *
- * <p>It keeps listening afterwards, to merge clusters that formed separately and to rejoin after being downed. Both
- * need a restart of the actor system, which waits until no saga is open. It never downs a member.
+ * <p>Afterwards, the joiner keeps watching the peers' hellos, to merge clusters that formed separately and to rejoin
+ * after being downed. Merging and rejoining restart the actor system, so they wait until no saga is running. The joiner
+ * never downs a member.
  */
 public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
     public sealed interface Command {}
@@ -68,7 +69,7 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
 
     /** The wait for a hello at startup. A running peer answers within milliseconds. */
     private static final Duration HELLO_WAIT = Duration.ofSeconds(1);
-    /** The wait for a peer with a lower name to form the cluster. */
+    /** How long to wait for a peer whose name sorts earlier to form the cluster. */
     private static final Duration FORMATION_WAIT = Duration.ofSeconds(5);
     /**
      * How long a new member may take to appear in a peer's hello; gossip runs every 3 s. A member that is still
@@ -224,7 +225,10 @@ public final class GroupJoiner extends AbstractBehavior<GroupJoiner.Command> {
         }
     }
 
-    /** Stops polling while the cluster is complete, because cluster events then report every change. */
+    /**
+     * Stops the joiner's timer and slows the hellos while all peers are reachable members, because cluster events then
+     * report every change.
+     */
     private void pace(boolean together) {
         agent.hellos().pace(together ? HelloWatch.Pace.TOGETHER : HelloWatch.Pace.LISTENING);
         if (together) {

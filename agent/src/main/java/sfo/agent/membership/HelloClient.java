@@ -77,8 +77,8 @@ public final class HelloClient implements AutoCloseable {
     }
 
     /**
-     * Calls a {@link PeerEndpoint}. Fails after 4 s if the agent does not accept the request, after 15 s if it sends no
-     * result, and with {@link PeerEndpoint.Unknown} if its release is too old.
+     * Calls a {@link PeerEndpoint}. Fails after 4 s if the peer does not accept the request, and after 15 s if the peer
+     * sends no result. Fails with {@link PeerEndpoint.Unknown} if the peer's release lacks the endpoint.
      */
     public <R> CompletableFuture<R> post(Settings.Peer peer, String path, Object request, Class<R> result) {
         HttpRequest post = HttpRequest.newBuilder(uri(peer, path))

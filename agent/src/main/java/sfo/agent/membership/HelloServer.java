@@ -35,7 +35,10 @@ import sfo.protocol.peer.Hello;
 public final class HelloServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(HelloServer.class);
     private static final int THREADS = 8;
-    /** The most threads that other requests may occupy. The rest answer hellos, so a busy agent never appears dead. */
+    /**
+     * The maximum number of threads for requests other than hellos. The remaining threads stay free for hellos, so a
+     * busy agent never appears dead.
+     */
     private static final int REQUEST_THREADS = 4;
 
     static {

@@ -30,7 +30,10 @@ public final class Introductions {
         this.client = client;
     }
 
-    /** Does not block. A failed attempt is repeated at the next sighting. */
+    /**
+     * Introduces this appliance to a peer that answered a hello, if necessary. Does not block. A failed introduction is
+     * retried when the peer next answers.
+     */
     public void sighted(HelloWatch.Sighting sighting) {
         sighting.hello()
                 .ifPresent(hello -> registry.find(hello.appliance()).ifPresent(peer -> introduce(peer, hello.uid())));
@@ -84,7 +87,7 @@ public final class Introductions {
             log.warn("refused {} as a peer: {}", caller, e.getMessage());
             return new Introduction.Reply(String.valueOf(e.getMessage()));
         } catch (IOException e) {
-            // The failed request makes the caller try again.
+            // Fail the request, so that the caller tries again.
             throw new UncheckedIOException("cannot record the peer " + caller, e);
         }
     }

@@ -43,8 +43,8 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
     /**
      * Downs an appliance once the cluster finds it unreachable. Only a failover sends this.
      *
-     * <p>A downed agent rejoins by restarting its actor system. Downing it any earlier would keep a quickly restarted
-     * agent from replacing its old incarnation at once.
+     * <p>A downed agent rejoins by restarting its actor system. The command waits for the appliance to be unreachable
+     * so that an agent that restarts quickly can still replace its old incarnation at once.
      */
     public record DownAppliance(String appliance) implements Command {}
 
@@ -157,13 +157,13 @@ public final class Membership extends AbstractBehavior<Membership.Command> {
             return;
         }
         Long asked = toDown.remove(member.uniqueAddress());
-        // Keep a member that has returned, because removing it would restart its actors. It has returned if its
-        // messages arrive, or if it stayed reachable for long after the request to down it.
+        // Do not down a member that has come back, because that would restart its actors. A member has come back if its
+        // messages are arriving, or if it stayed reachable for UNREACHABLE_WITHIN after the request to down it.
         boolean failedOver = asked != null
                 && System.nanoTime() - asked < UNREACHABLE_WITHIN.toNanos()
                 && !hellos.isHeard(name(member.address()));
-        // Also remove a member at an appliance's former address. It never returns, and would keep all others from
-        // joining.
+        // Also down a member whose address is no longer in the settings. It will never return, and an unreachable
+        // member keeps new members from joining.
         boolean formerAddress = !names.containsKey(member.address().toString());
         if (failedOver || formerAddress) {
             getContext().getLog().warn("removing {} from the cluster", name(member.address()));

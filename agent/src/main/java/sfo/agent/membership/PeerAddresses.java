@@ -11,7 +11,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.peer.Introduction;
 
-/** Compares the addresses that an appliance uses with those that another appliance's settings list for it. */
+/** Compares an appliance's actual addresses with the addresses listed for it in another appliance's settings. */
 final class PeerAddresses {
     private PeerAddresses() {}
 

@@ -6,9 +6,9 @@ import java.util.function.Supplier;
 import sfo.protocol.json.Json;
 
 /**
- * A JSON request that the hello port answers for holders of a member certificate.
+ * A JSON endpoint on the hello port, for callers that have a member certificate.
  *
- * @param handler is given the name in the caller's certificate and the request. It may block for some seconds.
+ * @param handler receives the name from the caller's certificate, and the request. It may block for a few seconds.
  */
 public record PeerEndpoint<Q>(String path, Class<Q> request, BiFunction<String, Q, Object> handler, int maxBytes) {
     /** Uses the default size limit, which suits small requests. */
@@ -25,7 +25,7 @@ public record PeerEndpoint<Q>(String path, Class<Q> request, BiFunction<String, 
         }
     }
 
-    /** @throws UncheckedIOException if the text is not such a request */
+    /** @throws UncheckedIOException if the JSON does not match the endpoint's request type */
     Supplier<Object> prepare(String caller, String json) {
         Q parsed = Json.read(json, request);
         return () -> handler.apply(caller, parsed);

@@ -11,7 +11,10 @@ import org.slf4j.LoggerFactory;
 import sfo.config.load.Settings;
 import sfo.protocol.peer.PeerMessage;
 
-/** Sends messages to other appliances' actors by address. It ignores membership, because an unreachable member keeps others from joining. Delivery is not confirmed. Thread-safe. */
+/**
+ * Sends messages to other appliances' actors by address, whether or not they are cluster members. A running peer is not
+ * always a member, because no node can join while a member is unreachable. Delivery is not confirmed. Thread-safe.
+ */
 public final class PeerMessenger {
     private static final Logger log = LoggerFactory.getLogger(PeerMessenger.class);
 

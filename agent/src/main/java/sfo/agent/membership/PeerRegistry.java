@@ -62,7 +62,10 @@ public final class PeerRegistry {
         listeners.forEach(Runnable::run);
     }
 
-    /** Records whether the settings of {@code where} list an appliance with the addresses that it uses. */
+    /**
+     * Compares an appliance's actual addresses with its entry in the settings of appliance {@code where}, and records
+     * or clears the mismatch.
+     */
     void compare(String where, Introduction listed, Introduction actual) {
         String key = where + " " + actual.appliance();
         PeerAddresses.mismatch(where, listed, actual)

@@ -111,7 +111,10 @@ public final class BackupParts {
         return at >= bytes.length || (bytes[at] & 0xc0) != 0x80;
     }
 
-    /** Fixed pseudo-random numbers (splitmix64): the same cuts on every appliance and after every start. */
+    /**
+     * Builds the gear hash's table from a fixed seed (splitmix64), so that every agent splits a payload at the same
+     * points.
+     */
     private static long[] gear() {
         long[] gear = new long[256];
         long state = 0x5f0ba6b5L;

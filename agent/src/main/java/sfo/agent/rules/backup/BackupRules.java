@@ -151,8 +151,8 @@ public final class BackupRules {
     }
 
     /**
-     * Whether a backup is needed: the content has changed, or a peer has a conflicting copy. Periodic backups skip this
-     * check, because they prove that the content is still current.
+     * Whether a backup is needed: the content has changed, or a peer has a conflicting copy. Periodic backups are made
+     * regardless, because a recent backup proves that its content is still current.
      */
     public static boolean worthMaking(String sha256, Collection<Kept> own, Optional<BackupRef> atPeers) {
         Optional<Kept> newest = newestGood(own);
@@ -161,11 +161,11 @@ public final class BackupRules {
     }
 
     /**
-     * Numbers the next backup, without reusing the number of a damaged one. If a peer has a later backup, this
+     * Numbers the next backup, without reusing the number of a damaged backup. If a peer has a later backup, this
      * appliance's disk was lost or rolled back, and a higher epoch begins.
      *
      * @param own this appliance's backups, including damaged ones
-     * @param atPeers the newest peer's copy for which {@link #wasSetBack} is true, if any
+     * @param atPeers the newest copy on any peer for which {@link #wasSetBack} is true, if there is one
      */
     public static BackupRef next(String appliance, Collection<Kept> own, Optional<BackupRef> atPeers, Instant now) {
         Optional<BackupRef> newest = own.stream().map(Kept::ref).max(Comparator.naturalOrder());
@@ -177,7 +177,10 @@ public final class BackupRules {
                 .orElseGet(() -> new BackupRef(appliance, Math.max(1, now.toEpochMilli()), 1));
     }
 
-    /** Whether a peer's copy is newer than all of our backups, or differs from ours with the same number. */
+    /**
+     * Whether a peer's copy shows that this appliance has lost backups. It does if the copy is newer than all local
+     * backups, or differs from the local backup with the same number.
+     */
     public static boolean wasSetBack(BackupRef atPeer, String sha256AtPeer, Collection<Kept> own) {
         Optional<Kept> newest = own.stream().max(Comparator.comparing(Kept::ref));
         return newest.isEmpty()
@@ -227,8 +230,9 @@ public final class BackupRules {
     }
 
     /**
-     * Chooses the newest valid backup of {@code appliance}, which must contain {@code group}. An older backup is used
-     * only if a new epoch has begun since, because an appliance that lost its disk may just have forgotten the group.
+     * Chooses the newest valid backup of {@code appliance}, which must contain {@code group}. If it does not, falls
+     * back to an older backup only if that backup is from an earlier epoch: the appliance has then lost its disk, and
+     * may simply have forgotten the group.
      *
      * @param kept all locally stored backups of that appliance
      * @param oldAfter the age that causes a warning
@@ -284,7 +288,10 @@ public final class BackupRules {
         return new Choice(holding, Optional.of(age.isNegative() ? Duration.ZERO : age), reasons);
     }
 
-    /** The newer of the known definition and the backup's. The latest change may have reached only the backup. */
+    /**
+     * Returns the backup's definition of the group if it is newer than {@code known}, and otherwise {@code known}. The
+     * latest change may have reached this appliance only through the backup.
+     */
     public static GroupDefinition newer(GroupDefinition known, Optional<Inventory> backup) {
         return backup.stream()
                 .flatMap(inventory -> inventory.groups().stream())
