@@ -15,15 +15,18 @@ import sfo.protocol.control.Views;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Claim;
 
-/** The actions that were started from this appliance's dashboard. Drills and plugin changes have no other history. */
+/**
+ * Records the actions that were started from this appliance's dashboard. For drills and plugin changes, this log is the
+ * only history.
+ */
 public final class ActionLog {
     private static final Logger LOG = LoggerFactory.getLogger(ActionLog.class);
     private static final int KEPT = 200;
 
     /**
-     * @param group empty if the action has none
+     * @param group empty if the action does not concern a group
      * @param command the equivalent command line
-     * @param state {@code RUNNING}, {@code DONE}, {@code FAILED}, or {@code INTERRUPTED} by the end of the agent
+     * @param state {@code RUNNING}, {@code DONE}, {@code FAILED}, or {@code INTERRUPTED} if the agent stopped meanwhile
      * @param text the command's result
      */
     public record Entry(
@@ -117,7 +120,10 @@ public final class ActionLog {
                 .toList());
     }
 
-    /** A failed write is not fatal: a full disk must not prevent moving a group away from it. */
+    /**
+     * Stores the entries. A failed write is only logged, so that a group can still be moved off an appliance whose disk
+     * is full.
+     */
     private void store(List<Entry> all) {
         entries = all;
         try {

@@ -8,14 +8,17 @@ import java.util.Set;
 import sfo.agent.rules.alert.AlertTracker;
 import sfo.protocol.control.Views;
 
-/** Gives an appliance time to connect after this agent has started, or after that appliance has joined. */
+/**
+ * Tracks the grace period in which a peer may connect before it is reported as down. The period begins when this agent
+ * starts or when the peer is added.
+ */
 final class Arrivals {
     private final Map<String, Long> listedAt = new HashMap<>();
     private final Set<String> seenUp = new HashSet<>();
 
     /**
-     * Records which members have connected. A joining member does not count yet, because it disappears again if it
-     * forms a cluster that this agent must join.
+     * Records which members have connected. A member in the state "joining" does not count yet: it can still form its
+     * own cluster, and then disappears from the list until this agent has joined that cluster.
      */
     void onObserved(List<Views.MemberView> members, List<String> down, long millis) {
         for (Views.MemberView member : members) {

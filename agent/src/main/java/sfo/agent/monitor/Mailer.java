@@ -103,7 +103,7 @@ record Mailer(Monitoring.Mail settings, String user, String password) implements
         smtp.setProperty("mail.smtp.ssl.enable", String.valueOf(settings.security() == Monitoring.Security.TLS));
         smtp.setProperty("mail.smtp.ssl.checkserveridentity", "true");
         smtp.setProperty("mail.smtp.sendpartial", "true");
-        // Without these two, the library looks up this host's name, which can hang during an outage.
+        // Set both properties, or the mail library would look up this host's name, which can hang during an outage.
         smtp.setProperty("mail.smtp.localhost", greeting(appliance));
         smtp.setProperty("mail.from", settings.from());
         return smtp;

@@ -8,8 +8,8 @@ import sfo.agent.rules.alert.Notice;
 /**
  * An alert as it is sent to receivers. The fields are a public interface.
  *
- * @param id the same for each retry of one message
- * @param text everything in one string, which is the field that common chat services display
+ * @param id stays the same when a message is retried
+ * @param text the whole alert as one string; common chat services display this field
  */
 record Message(
         String id,

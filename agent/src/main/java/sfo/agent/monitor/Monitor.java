@@ -79,10 +79,10 @@ public final class Monitor implements AlertOperations, AutoCloseable {
     }
 
     /**
-     * Sends alerts to the {@code shared} channels and those of the settings file. An unchanged channel keeps its queue.
-     * Monitoring starts as soon as anything needs it.
+     * Sets the alert channels to those in {@code shared} plus those in the settings file. An unchanged channel keeps
+     * its queue. Also starts monitoring, if the settings now require it.
      *
-     * @param source throws while the actor system is not running
+     * @param source supplies the operations; throws while the actor system is not running
      */
     public synchronized void use(SharedSettings shared, Supplier<MonitoringOperations> source) {
         List<Channel> wanted = channels(settings.monitoring(), shared.alerts());

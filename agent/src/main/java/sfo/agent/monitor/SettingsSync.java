@@ -31,14 +31,16 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
     private static final Logger LOG = LoggerFactory.getLogger(SettingsSync.class);
 
     /**
-     * The interval between periodic exchanges, which bring the settings in line after a network partition. A starting
-     * agent asks its peers at once.
+     * The interval between exchanges of settings with the peers, which reconcile the settings after a network
+     * partition. A starting agent runs its first exchange at once.
      */
     private static final Duration INTERVAL = Duration.ofSeconds(60);
 
     private static final Duration FIRST = Duration.ofSeconds(3);
 
-    /** Makes the agent follow the settings. It is called again at every exchange, and so retries what has failed. */
+    /**
+     * Applies the settings to the running agent. It is called again at every exchange, so a failed attempt is retried.
+     */
     public interface Effect {
         /** Returns the URL of the remote dashboard, or an empty string. May block for some seconds. */
         String apply(SharedSettings settings) throws IOException;
@@ -159,7 +161,7 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
         return outcomes;
     }
 
-    /** Stores newer settings before it puts them into effect. */
+    /** Merges in the other settings, stores the result if it has changed, and then applies it. */
     private synchronized SharedSettings.Reply adopt(SharedSettings other) {
         SharedSettings merged = current.merge(other);
         try {

@@ -9,7 +9,10 @@ import sfo.agent.rules.alert.Alert;
 import sfo.agent.rules.alert.Notice;
 import sfo.config.load.WebhookAddress;
 
-/** Puts a message into the format of its receiver, so that nothing in it becomes markup, a link or a mention. */
+/**
+ * Formats a message for a webhook service, so that the service does not interpret its text as markup, links or
+ * mentions.
+ */
 final class WebhookBodies {
     /**
      * The size limit of a message's text. It leaves room for the markup within Discord's 2,000 characters, the lowest
@@ -92,7 +95,9 @@ final class WebhookBodies {
                 List.of(Map.of("contentType", "application/vnd.microsoft.card.adaptive", "content", card)));
     }
 
-    /** ntfy takes JSON only at its root, with the topic in the body. */
+    /**
+     * Builds an ntfy request. ntfy accepts JSON only at its root URL, so the topic moves from the URL into the body.
+     */
     private static Post ntfy(URI url, String title, String text, int priority) {
         String path = url.getRawPath();
         int topic = path.lastIndexOf('/') + 1;
@@ -102,7 +107,7 @@ final class WebhookBodies {
                 root, Map.of("topic", path.substring(topic), "title", title, "message", text, "priority", priority));
     }
 
-    /** Omits the middle, because a message ends with the command to type. */
+    /** Shortens the text by cutting out its middle. The end is kept because it has the command to run. */
     private static String shortened(String text, int mostBytes) {
         if (bytes(text) <= mostBytes) {
             return text;

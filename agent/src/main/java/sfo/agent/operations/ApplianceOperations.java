@@ -16,7 +16,7 @@ public interface ApplianceOperations {
     /** @param storage whether each appliance also discovers its storage */
     CompletionStage<List<Views.SurveyView>> survey(List<String> appliances, boolean storage);
 
-    /** The names of all appliances that this one knows and that can serve, itself first. */
+    /** The names of all known appliances except witnesses, starting with this appliance. */
     List<String> appliances();
 
     /** The names of the known witness-only appliances. */

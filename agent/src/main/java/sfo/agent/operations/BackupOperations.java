@@ -45,10 +45,13 @@ public interface BackupOperations {
     /** Verifies an exported backup. The body is its {@link sfo.protocol.model.Inventory}. */
     CompletionStage<Answer> readBackup(String text, boolean trustSigner);
 
-    /** Gives an existing group the shares, targets and services of a backup. */
+    /** Restores an existing group's shares, targets and services from a backup. */
     CompletionStage<Answer> rollBack(GroupDefinition backup, Requests.Operator by);
 
-    /** Serves a group that no appliance knows any more, from this appliance's data disks. */
+    /**
+     * Rebuilds and serves a group from a backup and this appliance's data disks, after every appliance has lost the
+     * group's definition.
+     */
     CompletionStage<Answer> recoverGroup(
             GroupDefinition backup, boolean dryRun, Requests.Operator by, Consumer<Progress> progress);
 

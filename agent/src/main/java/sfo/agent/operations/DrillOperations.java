@@ -7,9 +7,12 @@ import sfo.protocol.control.Progress;
 
 /** Runs drills. */
 public interface DrillOperations {
-    /** Ends when the drill has been cleaned up. The body is a {@link sfo.protocol.control.Drill}, unless it was refused. */
+    /**
+     * Runs a drill, and completes after its cleanup. The answer's body is a {@link sfo.protocol.control.Drill}, unless
+     * the drill was refused.
+     */
     CompletionStage<Answer> drill(String group, Consumer<Progress> progress);
 
-    /** Refuses as {@link #drill} would, or describes the drill. Changes nothing. */
+    /** A dry run of {@link #drill}: returns the refusal, or a description of what the drill would do. */
     CompletionStage<Answer> previewDrill(String group);
 }

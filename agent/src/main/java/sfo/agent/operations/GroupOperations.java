@@ -21,7 +21,10 @@ public interface GroupOperations {
 
     CompletionStage<Answer> setMac(String group, String slot, MacChoice mac, Requests.Operator by);
 
-    /** Checks the change with every member and, unless it is a dry run, makes it or rolls it back. */
+    /**
+     * Checks the interface change with every member. Unless this is a dry run, then applies the change, and rolls it
+     * back on failure.
+     */
     CompletionStage<Answer> changeInterface(
             Requests.InterfaceChange change, Requests.Operator by, Consumer<Progress> progress);
 
@@ -31,14 +34,17 @@ public interface GroupOperations {
      */
     CompletionStage<Answer> changeTerms(Requests.TermsChange change, Requests.Operator by, Consumer<Progress> progress);
 
-    /** Changes the members, and mirrors to the new one. Completes like {@link #changeTerms}. */
+    /** Changes the members, and starts mirroring to a new member. Completes like {@link #changeTerms}. */
     CompletionStage<Answer> changeMembers(
             Requests.MembersChange change, Requests.Operator by, Consumer<Progress> progress);
 
     /** Switches the group between the kernel's server and the user-space one. */
     CompletionStage<Answer> byKernel(String group, KernelServer server, boolean wanted, Requests.Operator by);
 
-    /** Restarts the servers whose settings change. Turning automatic failover on also resumes it after it has stopped. */
+    /**
+     * Changes group settings, and restarts the affected servers. Setting automatic failover to on also resumes it if it
+     * was suspended.
+     */
     CompletionStage<Answer> changeSettings(String group, Map<GroupSetting, String> values, Requests.Operator by);
 
     /** Stops discovering storage that matches the pattern. */

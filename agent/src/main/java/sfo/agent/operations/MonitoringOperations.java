@@ -5,7 +5,7 @@ import sfo.agent.rules.alert.Observation;
 
 /** Collects the state that the monitor watches. Neither method locks a group, so neither can delay an operation. */
 public interface MonitoringOperations {
-    /** A cheap summary of the state, which is only compared with earlier ones. */
+    /** A cheap, opaque summary of the state. The monitor compares successive values to detect a change. */
     CompletionStage<Object> fingerprint();
 
     CompletionStage<Observation> observe();

@@ -11,7 +11,10 @@ import sfo.protocol.model.Reason;
 
 /** Planned changes of where groups are served. Any member accepts them. */
 public interface MoveOperations {
-    /** Hands the group over to another member. The body of a dry run is the plan that the active appliance would revert. */
+    /**
+     * Hands the group over to another member. For a dry run, the answer's body is the plan that the active appliance
+     * would revert to release the group.
+     */
     CompletionStage<Answer> move(
             String group, String to, boolean dryRun, boolean force, Operator by, Consumer<Progress> progress);
 
@@ -26,9 +29,10 @@ public interface MoveOperations {
             String appliance, boolean on, boolean dryRun, boolean force, Operator by, Consumer<Progress> progress);
 
     /**
-     * Makes {@code to} the standby. Ends when its resync has finished, or has run long enough for an estimate.
+     * Makes {@code to} the standby. Completes when its resync has finished, or has run long enough to estimate the
+     * remaining time.
      *
-     * @param acceptLoss whether writes that only {@code to} has may be discarded
+     * @param acceptLoss whether writes that exist only on {@code to} may be discarded
      */
     CompletionStage<Answer> moveReplicas(
             String group, String to, boolean acceptLoss, Requests.Operator by, Consumer<Progress> progress);

@@ -3,8 +3,9 @@ package sfo.agent.operations;
 import sfo.config.load.Settings;
 
 /**
- * The agent's operations for user interfaces, grouped by subject. No operation blocks. An unknown group or volume is an
- * answer with exit code 2 that lists the existing ones. A stage that fails with anything but invalid input is a defect.
+ * The agent's operations for user interfaces, grouped by subject. No operation blocks. For an unknown group or volume,
+ * the answer has exit code 2 and lists the existing names. A returned stage should fail only for invalid input; any
+ * other exception is a bug.
  */
 public interface Operations {
     ApplianceOperations appliance();

@@ -26,6 +26,9 @@ public interface PeerOperations {
     /** Runs a command on another appliance, which refuses it unless it is read-only. Completes within 15 s. */
     CompletionStage<Reply> run(String appliance, RemoteCommand command);
 
-    /** Fails with a message for the operator if the other agent does not answer within 15 s, or is too old. */
+    /**
+     * Sends a request of a forwarded command to another agent. Fails with a message for the operator if that agent does
+     * not answer within 15 s, or runs a release without forwarding.
+     */
     CompletionStage<ForwardedCommand.Events> forward(String appliance, ForwardedCommand request);
 }

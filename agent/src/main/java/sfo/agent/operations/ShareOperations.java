@@ -18,7 +18,10 @@ public interface ShareOperations {
     /** Adds, alters and removes shares in one change, and creates their missing directories. */
     CompletionStage<Answer> changeShares(String group, UnaryOperator<GroupDefinition> change, Requests.Operator by);
 
-    /** Why a server would reject the share's settings. It needs neither the group nor its volumes to exist. */
+    /**
+     * Why a server would reject the share's settings; empty if it would accept them. Works even before the group and
+     * its volumes exist.
+     */
     Optional<String> fault(GroupDefinition group, Share share);
 
     CompletionStage<Answer> destroyShare(String group, Share.Protocol protocol, String name, Requests.Operator by);

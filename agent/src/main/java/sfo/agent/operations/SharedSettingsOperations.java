@@ -16,7 +16,10 @@ public interface SharedSettingsOperations {
     /** @param appliances the outcome on each appliance, starting with this one */
     record Result(boolean changed, SharedSettings settings, List<Outcome> appliances) {}
 
-    /** Each function is given the latest value that a reachable peer has. Fails with invalid input on a witness. */
+    /**
+     * Changes the settings. Each function receives the newest value found on this appliance or a reachable peer. On a
+     * witness, the stage fails with an invalid-input error.
+     */
     CompletionStage<Result> change(
             UnaryOperator<SharedSettings.Alerts> alerts, UnaryOperator<SharedSettings.Dashboard> dashboard);
 }

@@ -43,10 +43,13 @@ public interface SiteRestoreOperations {
      */
     CompletionStage<Answer> admit(Source source, boolean intoEmpty);
 
-    /** Refuses if a member of the planned group lacks a tool, or uses one of the users' names or IDs differently. */
+    /**
+     * Refuses if a member of the planned group lacks a required tool, or has an account whose name or ID conflicts with
+     * one of the group's users.
+     */
     CompletionStage<Answer> checkMembers(Source source, GroupDefinition planned);
 
-    /** Records that the group, which need not exist yet, and its empty volumes belong to this restore. */
+    /** Marks the group and its empty volumes as belonging to this restore. The group need not exist yet. */
     CompletionStage<Answer> begin(Source source);
 
     /** Restores the data, and then starts the shares and targets. */

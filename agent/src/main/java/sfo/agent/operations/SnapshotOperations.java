@@ -39,6 +39,6 @@ public interface SnapshotOperations {
 
     CompletionStage<Answer> abandon(String group, String volume, Requests.Operator by);
 
-    /** Answers another appliance, if it is a member of the group. */
+    /** Answers another appliance's snapshot request. The caller must be a member of the group. */
     CompletionStage<SnapshotRequest.Reply> answer(String caller, SnapshotRequest request);
 }

@@ -21,7 +21,10 @@ public interface TargetOperations {
 
     CompletionStage<Answer> destroyTarget(String group, String name, Requests.Operator by);
 
-    /** Adds a target whose LUN files exist. {@code secret} is a file with the secret of its CHAP user, if it has one. */
+    /**
+     * Adds a target whose LUN files already exist. If the target has a CHAP user, {@code secret} is the file with that
+     * user's secret.
+     */
     CompletionStage<Answer> importTarget(String group, IscsiTarget target, Optional<Path> secret, Requests.Operator by);
 
     /** Chooses between a LUN's original file and the one that replaced it. */

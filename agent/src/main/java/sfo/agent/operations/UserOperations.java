@@ -33,7 +33,7 @@ public interface UserOperations {
 
         /**
          * @param database the {@code passdb.tdb} of another server
-         * @param serverSid that server's SID, if the user is to keep its own
+         * @param serverSid that server's SID; present if the user should keep the SID that the user had there
          */
         record Copied(Path database, Optional<String> serverSid) implements Password {}
     }
@@ -43,7 +43,7 @@ public interface UserOperations {
 
     CompletionStage<Answer> addUser(Requests.NewUser user, Password password, Requests.Operator by);
 
-    /** @param joined Unix groups by name, each with its ID if one was specified */
+    /** @param joined the Unix groups to add the user to, by name, each with its GID if one was specified */
     CompletionStage<Answer> changeGroups(
             String group, String user, Map<String, Optional<Long>> joined, List<String> left, Requests.Operator by);
 

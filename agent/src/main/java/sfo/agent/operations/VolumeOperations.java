@@ -13,7 +13,10 @@ public interface VolumeOperations {
     /** Where a volume is mounted on the active appliance. */
     Path mountPoint(String group, String volume);
 
-    /** Reads the device that a new volume is to keep. The body is an {@code ExistingData} unless it is refused. */
+    /**
+     * Inspects a device whose data a new volume should keep. The answer's body is an {@code ExistingData}, unless the
+     * request is refused.
+     */
     CompletionStage<Answer> existingData(String group, String volume, String device);
 
     /** Adds the volumes that a pattern matched, and the pattern itself, in one change. */

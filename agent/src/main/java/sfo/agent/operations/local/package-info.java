@@ -1,4 +1,4 @@
-/** Implements the operations by asking this appliance's actors. Each noun has a package below this one. */
+/** Implements the operations by asking this appliance's actors. Each subject, such as volumes, has a subpackage. */
 @NullMarked
 package sfo.agent.operations.local;
 

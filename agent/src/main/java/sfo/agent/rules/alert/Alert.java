@@ -23,7 +23,10 @@ public record Alert(Kind kind, String subject, Severity severity, String summary
         VOLUME_FULL(0),
         BACKUP_STALE(60),
         SERVICE_FAILED(0),
-        /** Delayed until a second observation, so that a short run can catch up after an outage without an alert. */
+        /**
+         * The delay spans two observations. After an outage, that gives an overdue service time for a short run before
+         * an alert is raised.
+         */
         SERVICE_OVERDUE(40),
         DRILL_FAILED(0),
         AUTO_FAILOVER_STOPPED(0),
@@ -32,7 +35,7 @@ public record Alert(Kind kind, String subject, Severity severity, String summary
         OPERATION_ENDED(0),
         TEST(0);
 
-        /** How long the condition must hold first, so that ordinary transitions raise no alert. */
+        /** How long the condition must last before the alert is raised, so that normal transitions raise no alert. */
         final int delaySeconds;
 
         Kind(int delaySeconds) {

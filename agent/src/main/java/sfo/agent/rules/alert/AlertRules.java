@@ -40,8 +40,8 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     private static final int REASONS_SHOWN = 5;
 
     /**
-     * The appliances that are down. Group heartbeats show this within seconds; the slower cluster membership covers
-     * appliances that share no group with this one.
+     * The appliances that are down. Missing group heartbeats show this within seconds. For an appliance that shares no
+     * group with this appliance, the slower cluster membership is used.
      */
     public static List<String> down(List<Views.MemberView> members, List<GroupViews.Known> groups) {
         return members.stream()
@@ -269,7 +269,10 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                 "sfo cdp show " + name));
     }
 
-    /** Data loss that is inherent in the chosen kind of replication raises no alert. */
+    /**
+     * The alert for a group that is not ready to fail over. Ignores the data loss that is inherent in asynchronous
+     * mirrors and snapshot replication.
+     */
     private static Optional<Alert> notReady(Observation seen, Views.GroupView group) {
         String name = group.definition().name();
         return Optional.ofNullable(seen.readiness().get(name))
@@ -379,8 +382,10 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
 
     /**
      * Returns a notice for each operation that has newly ended. {@code known} holds the end times seen so far, by saga
-     * ID. An undo or a move ends a saga a second time, and is reported. A second end that is caused by a reboot or a
-     * higher claim is not reported, because it is not a result of the original operation.
+     * ID.
+     *
+     * <p>A saga ends a second time when its group is released. That is reported for an undo or a move. It is not
+     * reported if the cause is a reboot or a higher claim, which is unrelated to the original operation.
      */
     public static List<Notice> ended(Observation seen, Map<String, Instant> known, Instant agentStarted) {
         return seen.operations().stream()

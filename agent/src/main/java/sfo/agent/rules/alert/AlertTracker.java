@@ -9,8 +9,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Turns the conditions that hold into notices. An alert clears only after its condition has been absent for a while. That
- * time doubles whenever the condition returns within the hour, so a flapping one stays raised.
+ * Turns the current alert conditions into notices. An alert clears only after its condition has been absent for a
+ * delay. The delay doubles whenever the condition returns within an hour, so the alert for a flapping condition stays
+ * raised.
  *
  * <p>Times are milliseconds of a monotonic clock.
  */
@@ -73,7 +74,8 @@ public record AlertTracker(Map<String, Entry> entries) {
     private static Entry present(Entry was, Alert alert, long now, Instant wall, List<Notice> notices) {
         long since = was.holds() ? was.changed() : now;
         boolean raises = was.raised().isEmpty() && now - since >= alert.kind().delaySeconds * 1000L;
-        // Notify again if the condition has worsened, as when the active appliance fails after its standby.
+        // Notify again if the severity has risen, for example if the active appliance fails while its standby is
+        // already down.
         boolean worse = was.raised().isPresent()
                 && alert.severity().compareTo(was.alert().severity()) < 0;
         Optional<Instant> raised = raises ? Optional.of(wall) : was.raised();

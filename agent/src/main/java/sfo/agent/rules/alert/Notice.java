@@ -7,7 +7,7 @@ public record Notice(State state, Alert alert, Instant since) {
     public enum State {
         FIRING,
         CLEARED,
-        /** Something happened once, and will not clear. */
+        /** A one-time event. No CLEARED notice follows. */
         EVENT
     }
 

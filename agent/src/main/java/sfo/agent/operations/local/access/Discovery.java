@@ -22,8 +22,8 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 
 /**
- * Finds local storage that matches a group's patterns but is not in the group. The scan runs after an operation, so
- * that it delays only the answer. For the status, results are cached for a minute.
+ * Finds local storage that matches a group's patterns but is not in the group. The scan runs after an operation has
+ * finished, so it delays the answer but not the operation. Status requests use results that are cached for a minute.
  */
 public final class Discovery {
     private static final Duration LIMIT = Groups.STORAGE_SCAN;

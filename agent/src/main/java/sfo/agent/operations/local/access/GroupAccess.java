@@ -35,7 +35,10 @@ import sfo.protocol.model.ReasonCode;
 public final class GroupAccess {
     public static final Duration LOOK = Duration.ofSeconds(3);
 
-    /** The wait for the survey of a responding appliance. It exceeds the limit of each probe in a survey. */
+    /**
+     * How long to wait for the survey of an appliance that is still responding. It is longer than the time limit of any
+     * probe in a survey.
+     */
     private static final Duration BUSY_SURVEY = Duration.ofSeconds(10);
 
     private final AgentContext agent;
@@ -98,7 +101,7 @@ public final class GroupAccess {
                         .toList());
     }
 
-    /** The appliances for which this one has a fence device. */
+    /** The appliances for which this appliance has a fence device. */
     List<String> fenceable() {
         return agent.settings().fenceable();
     }

@@ -38,7 +38,9 @@ public final class HealthChecks {
     private final GroupsPart part;
     private final GroupAccess access;
 
-    /** At most one probe for each group, so that a hung volume blocks only one thread. */
+    /**
+     * The latest probe of each group. Only one runs per group at a time, so that a hung volume blocks only one thread.
+     */
     private final Map<String, CompletableFuture<List<Reason>>> probes = new ConcurrentHashMap<>();
 
     public HealthChecks(GroupsPart part, GroupAccess access) {

@@ -16,7 +16,7 @@ import sfo.protocol.model.Invalid;
 /** An action that the active appliance performs for an operator, without changing the group's definition. */
 @FunctionalInterface
 public interface HostAction {
-    /** Returns the outcome, for people. It may block for a long time. */
+    /** Performs the action and returns a message for the operator. May block for a long time. */
     String perform(GroupDefinition group) throws HostException;
 
     /** Refuses unless the group is served here and no operation is in progress. */

@@ -73,7 +73,7 @@ public final class PrerequisiteChecks {
                 : ReasonCode.MEMBER_SILENT.blocks(member + " is not responding", "start the agent on " + member);
     }
 
-    /** Surveys only the reachable appliances, so that commands do not wait for them during an outage. */
+    /** Surveys only the reachable appliances, so that commands do not wait for an appliance that is down. */
     public CompletionStage<List<Views.SurveyView>> surveyReachable(List<String> appliances) {
         return reachable(appliances).thenCompose(access::survey);
     }

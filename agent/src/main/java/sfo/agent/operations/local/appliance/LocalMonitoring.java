@@ -63,10 +63,13 @@ public final class LocalMonitoring implements MonitoringOperations {
 
     /** The findings of the last complete check that the quick check does not report, by group. */
     private final Map<String, Findings> findings = new ConcurrentHashMap<>();
-    /** At most one probe for each volume, so that a hung one blocks only one thread. */
+    /**
+     * The latest probe of each volume. Only one runs per volume at a time, so that a hung volume blocks only one
+     * thread.
+     */
     private final Map<Path, CompletableFuture<Observation.VolumeUsage>> probes = new ConcurrentHashMap<>();
 
-    /** By volume, the error that was logged last. */
+    /** The last error that was logged for each volume. */
     private final Map<String, String> usageErrors = new ConcurrentHashMap<>();
 
     private record Findings(long nanos, Claim claim, List<Reason> reasons) {}
@@ -174,7 +177,10 @@ public final class LocalMonitoring implements MonitoringOperations {
         return answer.body().filter(Views.CheckView.class::isInstance).map(Views.CheckView.class::cast);
     }
 
-    /** The complete check runs in the background, and not while a member is silent: it would wait for that member. */
+    /**
+     * Adds the cached findings of the complete check to the quick check. The complete check runs in the background. It
+     * is skipped while a member is silent, because it would wait for that member.
+     */
     private Views.CheckView withFindings(GroupViews.Known known, Answer answer, Views.CheckView quick) {
         GroupDefinition group = known.state().definition().orElseThrow();
         Claim claim = known.state().claim();

@@ -55,7 +55,7 @@ final class CopySearch {
         }
         set().losses().forEach(this::incomplete);
         findings.addAll(set().omissions());
-        // A directory's copy is restored after that of its parent.
+        // Sort by path length, so that a parent directory is restored before its subdirectories.
         chosen.sort(Comparator.comparing(copy -> copy.manifest().directory().length()));
         return new Source(set().restorable(), List.copyOf(chosen), List.copyOf(findings));
     }

@@ -89,7 +89,10 @@ final class GroupRecovery {
                 .toList();
     }
 
-    /** Returns the highest generation under which the volume was served, which may be later than the backup. */
+    /**
+     * Recovers the volume, and returns the highest claim generation under which it was served. That generation can be
+     * newer than the backup.
+     */
     private long recover(GroupDefinition group, Volume volume) throws HostException {
         Call call = Call.within(LIMIT);
         Mirror mirror = part.host().mirror();
@@ -123,7 +126,10 @@ final class GroupRecovery {
         }
     }
 
-    /** Mounts and unmounts the volume. If the volume has a higher claim, the resulting exception reveals it. */
+    /**
+     * Mounts and unmounts the volume to discover its claim. If the volume records a higher claim than the mount uses,
+     * the mount throws an exception that reports the higher claim.
+     */
     private static <R extends Resource> void tryMount(Adapter<R> adapter, Resource mount, Call call)
             throws HostException {
         R resource = adapter.kind().cast(mount);

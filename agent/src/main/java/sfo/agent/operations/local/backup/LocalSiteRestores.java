@@ -55,7 +55,7 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
     private final Path begun;
     private final Set<String> running = ConcurrentHashMap.newKeySet();
 
-    /** @param begun has a file for each group that a restore has begun to create */
+    /** @param begun a directory with a marker file for each group whose restore has begun */
     public LocalSiteRestores(GroupsPart part, GroupAccess access, Path begun) {
         this.part = part;
         this.access = access;

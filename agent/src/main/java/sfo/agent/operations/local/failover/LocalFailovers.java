@@ -136,7 +136,10 @@ public final class LocalFailovers implements FailoverOperations {
                 .thenApplyAsync(this::clearRepairWarning);
     }
 
-    /** Clears the journal repair warning, because resolving a group deals with whatever the repair lost. */
+    /**
+     * Clears the journal repair warning after a successful resolve, with which the operator has dealt with any lost
+     * events.
+     */
     private Answer clearRepairWarning(Answer resolved) {
         if (resolved.exit() == ExitCode.DONE && agent.journalRepair().isPresent()) {
             try {

@@ -29,7 +29,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
-/** Surveys the members before a planned request, then passes it to the group's actor. */
+/** Handles moves, adoptions and maintenance: surveys the members, and then passes the request to the group's actor. */
 public final class LocalMoves implements MoveOperations {
     private final AgentContext agent;
     private final GroupAccess access;
@@ -137,7 +137,7 @@ public final class LocalMoves implements MoveOperations {
         GroupDefinition group = known.state().definition().orElseThrow();
         String active = known.state().claim().appliance();
         String to = request.appliance();
-        // Starting maintenance concerns every voter, because each stores the maintenance list. For other requests,
+        // To start maintenance, survey every voter, because each voter stores the maintenance list. For other requests,
         // survey only the active appliance and the destination of a move.
         List<String> asked = group.voters().stream()
                 .filter(voter -> voter.equals(access.self()) || known.heard().contains(voter))

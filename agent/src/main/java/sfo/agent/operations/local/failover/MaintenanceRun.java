@@ -24,8 +24,9 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.peer.Hello;
 
 /**
- * One {@code sfo maintenance} command. It rehearses every group first, so that a refusal changes nothing. Each group is then
- * marked before it is moved. Every step is idempotent, so repeating the command completes an interrupted run.
+ * Runs one {@code sfo maintenance} command. It first does a dry run for every group, so that a refusal changes nothing.
+ * For each group, it then marks the appliance as in maintenance and moves the group away. Every step is idempotent, so
+ * repeating the command completes an interrupted run.
  */
 final class MaintenanceRun {
     private final AgentContext agent;
@@ -88,8 +89,8 @@ final class MaintenanceRun {
     }
 
     /**
-     * The groups that the target appliance serves but that are unknown here, and so cannot be moved. Empty if that
-     * appliance is down.
+     * The groups that the appliance entering maintenance serves, but that this agent does not know and so cannot move.
+     * Empty if that appliance is down.
      */
     private CompletionStage<List<String>> servedButUnknown(List<GroupState> groups) {
         List<String> known =
@@ -147,7 +148,10 @@ final class MaintenanceRun {
         });
     }
 
-    /** The first candidate whose dry run passes, or else the refusal of the last one with the reasons of all. */
+    /**
+     * Returns the first candidate whose dry run passes. If none passes, returns the last refusal, with the reasons for
+     * all candidates.
+     */
     private CompletionStage<Result> firstDestination(GroupDefinition group, List<String> candidates) {
         if (candidates.isEmpty()) {
             List<Reason> barred = group.maintenance().stream()

@@ -28,7 +28,10 @@ import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** Checks a change of a failover interface with every member and on the network, before it interrupts any client. */
+/**
+ * Validates a failover interface change before any client is interrupted, by asking every member and probing the
+ * network.
+ */
 final class InterfaceChanges {
     private final GroupsPart part;
     private final GroupAccess access;
@@ -42,7 +45,8 @@ final class InterfaceChanges {
         return access.ifKnown(change.group(), known -> {
             Optional<Answer> notNow = access.notNow(change.group(), known);
             boolean served = known.standing() == Standing.HOLDS;
-            // The group's actor decides whether a group that is not served here can be changed.
+            // Refuse here only for a dry run or a locally served group. Otherwise leave the decision to the group's
+            // actor.
             if (notNow.isPresent() && (served || change.dryRun())) {
                 return completedFuture(notNow.get());
             }

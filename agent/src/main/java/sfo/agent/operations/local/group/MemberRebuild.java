@@ -110,7 +110,8 @@ final class MemberRebuild {
                         boolean lost = !ReplicaRules.unusable(List.of(volume), known.replicas())
                                         .isEmpty()
                                 || c.backing().containsKey(volume.name());
-                        // Writes may be blocked because the mirror still connects to the member's previous address.
+                        // Detect writes that are blocked on this member, as happens if the mirror still connects to the
+                        // member's previous address.
                         boolean waitsForMember = after.standbyOf(access.self()).equals(c.in())
                                 && known.mirrors().stream()
                                         .anyMatch(mirror -> mirror.volume().equals(volume.name())
@@ -128,8 +129,8 @@ final class MemberRebuild {
     }
 
     /**
-     * Changes this appliance's own backing paths. While nothing is served there is no source to copy from, so a new
-     * path must name the same disk.
+     * Changes this appliance's own backing paths. A new path must lead to the same disk, because there is no source to
+     * copy from while the group is not served.
      */
     private CompletionStage<Answer> renameOwn(GroupDefinition after, Requests.MembersChange c, Operator by) {
         return part.runner()

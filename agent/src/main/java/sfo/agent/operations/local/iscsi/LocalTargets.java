@@ -77,7 +77,7 @@ public final class LocalTargets implements TargetOperations {
     @Override
     public CompletionStage<Answer> changeTarget(Requests.TargetChange c, Operator by) {
         if (c.added().isEmpty() && c.chap().flatMap(chap -> chap).isEmpty()) {
-            // No file is needed, so this works while the group is not served.
+            // This change touches no files, so it also works while the group is not served.
             return access.change(
                     c.group(),
                     d -> TargetRules.with(

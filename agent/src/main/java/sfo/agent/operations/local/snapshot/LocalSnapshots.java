@@ -41,7 +41,7 @@ import sfo.protocol.peer.SnapshotRequest;
 /** Finds a snapshot among the members, and has this host act on it. */
 public final class LocalSnapshots implements SnapshotOperations {
     private static final Logger LOG = LoggerFactory.getLogger(LocalSnapshots.class);
-    /** A restore can take hours, and must not occupy a thread that a failover needs. */
+    /** A separate pool, because a restore can take hours and must not occupy a thread that a failover needs. */
     private static final ExecutorService THREADS = DaemonThreads.pool("snapshot");
 
     private interface Work {
@@ -202,8 +202,8 @@ public final class LocalSnapshots implements SnapshotOperations {
             if (needed.isPresent()) {
                 return refused(List.of(needed.get()));
             }
-            // Call this even if the image is on another member, because only this host knows whether a restore needs
-            // it.
+            // Call the local destroy even if the snapshot's image is on another member. Only this host knows whether a
+            // restore still needs the snapshot.
             host().destroy(group, volume, copies.get(0).id());
             for (SnapshotView copy : copies) {
                 if (!isHere(copy)) {

@@ -23,7 +23,7 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.SnapshotRequest;
 
-/** Both ends of the requests about a member's snapshots. Its methods block. */
+/** Sends snapshot requests to other members, and answers their requests. Its methods block. */
 record MemberSnapshots(GroupsPart part, GroupAccess access, LocalPeers peers) {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 

@@ -41,7 +41,7 @@ final class DrbdPlanning {
         this.replicas = replicas;
     }
 
-    /** Runs {@code next} with the planned new volume, unless a member cannot carry it. */
+    /** Plans the new volume and passes it to {@code next}. Refuses instead if a member cannot host the volume. */
     CompletionStage<Answer> plan(
             GroupDefinition group,
             List<GroupDefinition> known,
@@ -84,7 +84,7 @@ final class DrbdPlanning {
         });
     }
 
-    /** Runs {@code next} with the volume as a DRBD resource on the same devices. */
+    /** Plans the volume as a DRBD resource on its current devices, and passes the result to {@code next}. */
     CompletionStage<Answer> planConversion(
             GroupDefinition group,
             List<GroupDefinition> known,

@@ -36,7 +36,7 @@ import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
 /** Prepares and commits a new size. The group's actors finish a volume's growth, even if this agent restarts. */
 public final class LocalGrowth implements GrowthOperations {
     private static final Duration POLL = Duration.ofMillis(100);
-    /** How long the command waits while every attempt to finish fails. */
+    /** How long the command keeps waiting if every attempt to finish the growth fails. */
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     private final GroupsPart part;

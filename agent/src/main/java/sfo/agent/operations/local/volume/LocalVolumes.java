@@ -109,7 +109,7 @@ public final class LocalVolumes implements VolumeOperations {
 
     /**
      * The members' warnings about slow disks. A failed survey is only logged, because the volumes already exist and
-     * {@code sfo check} repeats it.
+     * {@code sfo check} runs the same survey again.
      */
     private CompletionStage<List<Reason>> slowDisks(String group) {
         return access.snapshot(group)
@@ -190,14 +190,17 @@ public final class LocalVolumes implements VolumeOperations {
                         : checked);
     }
 
-    /** The members whose backings start empty. No other backing is ever wiped or discarded. */
+    /**
+     * The members whose backings start empty: all members, except this appliance if its data is being kept. Only their
+     * backings may be wiped or discarded.
+     */
     private List<String> emptyOn(Requests.NewVolumes n, GroupDefinition group) {
         return group.members().stream()
                 .filter(member -> !(n.keepData() && member.equals(access.self())))
                 .toList();
     }
 
-    /** Warns about volumes that are lossy by design, or cleans up after a failure. */
+    /** If the volumes were created, warns about those whose replication mode can lose writes. Otherwise cleans up. */
     private CompletionStage<Answer> concluded(
             Requests.NewVolumes n, GroupDefinition group, List<Volume> volumes, Answer answer) {
         if (answer.exit() == ExitCode.DONE || answer.exit() == ExitCode.NEEDS_ATTENTION) {
@@ -395,7 +398,7 @@ public final class LocalVolumes implements VolumeOperations {
         });
     }
 
-    /** Reports success only once data flows to the replica. */
+    /** Waits for the mirror to start, and reports success only once data is flowing to the replica. */
     private CompletionStage<Answer> awaitStart(String group, Volume volume, Call patience) {
         return access.snapshot(group)
                 .thenCompose(known -> part.runner()

@@ -94,7 +94,10 @@ public final class Replicas {
         });
     }
 
-    /** Like {@link #ifUsable}, for new replicas of existing volumes. A DRBD disk must also match the one that it is copied from. */
+    /**
+     * Like {@link #ifUsable}, for new replicas of existing volumes. A new DRBD disk must also match the resync's source
+     * disk.
+     */
     public CompletionStage<Answer> ifUsableIn(
             GroupDefinition group,
             List<String> members,
@@ -120,7 +123,7 @@ public final class Replicas {
                 : ifUsable(group.name(), members, volumes, wipe, next));
     }
 
-    /** Whether the member's backing may hold data. A check that fails for another reason also counts. */
+    /** Whether the member's backing might hold data. Also true if the check fails for any other reason. */
     CompletionStage<Boolean> wouldErase(String group, String member, Volume volume) {
         return prepare(group, List.of(member), List.of(volume), Action.CHECK).thenApply(faults -> !faults.isEmpty());
     }
@@ -136,7 +139,7 @@ public final class Replicas {
         return Answer.refused("The backing storage cannot be used. No changes were made.", reasons);
     }
 
-    /** Fails with the reasons of all members that refuse. */
+    /** Creates the backings on the members. If any members refuse, the stage fails with all of their reasons. */
     public CompletionStage<Void> create(String group, List<String> members, List<Volume> volumes) {
         return part.runner()
                 .blocking(() -> {
@@ -167,7 +170,7 @@ public final class Replicas {
         return prepare(group, members, volumes, Action.DISCARD);
     }
 
-    /** Returns the errors of the members that refuse. */
+    /** Asks the members to perform the action on their backings, and returns their errors. */
     CompletionStage<List<String>> prepare(String group, List<String> members, List<Volume> volumes, Action action) {
         return askAll(
                 members, volumes, volume -> new MirrorMessage.PrepareReplica(access.self(), group, volume, action));

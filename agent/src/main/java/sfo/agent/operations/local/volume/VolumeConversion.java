@@ -25,8 +25,9 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
 
 /**
- * {@code sfo cdp convert}. It stores the new definition while the built-in mirror still serves, and then restarts the group.
- * Each member converts its own side when it is next promoted or resynced, so an interruption leaves nothing to undo.
+ * {@code sfo cdp convert}. It stores the new definition while the built-in mirror is still running, and then restarts
+ * the group. Each member converts its own replica at the next promotion or resync, so an interruption leaves nothing to
+ * undo.
  */
 record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, DrbdPlanning drbd) {
     CompletionStage<Answer> convert(
@@ -89,8 +90,8 @@ record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, 
     }
 
     /**
-     * Prepares every member and then stores the new definition, so that all have the resource's secret before it is
-     * used.
+     * Prepares every member before storing the new definition, so that each member has the DRBD resource's secret
+     * before it is needed.
      */
     private CompletionStage<Answer> define(GroupDefinition group, Volume former, Volume planned, Operator by) {
         return replicas.create(group.name(), group.members(), List.of(planned))
