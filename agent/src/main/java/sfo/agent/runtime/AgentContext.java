@@ -29,13 +29,16 @@ public interface AgentContext {
 
     String bootIdentity();
 
-    /** The journal repair made at startup, until an operator acknowledges it. */
+    /** The journal repair made at startup, if any. Empty once an operator has acknowledged it. */
     Optional<JournalRepair> journalRepair();
 
     /** Why the data directory is not writable; empty if it is. */
     Optional<String> diskFault();
 
-    /** If that disk is full, frees the space that is reserved for a handover. Ends when {@link #diskFault} is current. */
+    /**
+     * Frees the space reserved for a handover if the data directory's disk is full. Completes when {@link #diskFault}
+     * has been updated.
+     */
     CompletionStage<Void> makeRoom();
 
     /** The peers' latest hello replies, and the time of each peer's last response. */
@@ -46,17 +49,20 @@ public interface AgentContext {
 
     PeerMessenger peers();
 
-    /** The actor system that runs now; empty while it is restarted. */
+    /** The current actor system; empty while it is restarting. */
     Optional<ActorSystem<Void>> system();
 
     /**
-     * The membership actor of the actor system that runs now.
+     * The membership actor of the current actor system.
      *
      * @throws IllegalStateException before the first actor system has started
      */
     ActorRef<Membership.Command> membership();
 
-    /** Asks {@link #membership}; fails within 2 s if there is no answer, as while the actor system is restarted. */
+    /**
+     * Asks {@link #membership} for the members. Fails within 2 s if there is no answer, for example during a restart of
+     * the actor system.
+     */
     CompletionStage<List<Views.MemberView>> members();
 
     /** Restarts the actor system, unless a restart is already in progress. */

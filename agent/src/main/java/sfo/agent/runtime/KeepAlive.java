@@ -7,7 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import sfo.ops.api.Call;
 
-/** Lets a request to a peer last as long as the peer's own deadline, while a silent peer still times out promptly. */
+/**
+ * Keep-alive signals for long requests to a peer. The peer signals while it works, up to its own deadline. The
+ * requester times out only when the signals stop.
+ */
 public final class KeepAlive {
     private KeepAlive() {}
 
@@ -21,7 +24,10 @@ public final class KeepAlive {
         });
     }
 
-    /** Completes the reply with {@code timedOut} after this much silence. Returns the action to run for each signal. */
+    /**
+     * Completes the reply with {@code timedOut} if no signal arrives for the duration {@code silence}. Returns the
+     * action that the caller must run for each signal.
+     */
     public static <T> Runnable expect(CompletableFuture<T> reply, Duration silence, T timedOut) {
         AtomicLong signals = new AtomicLong();
         Runnable restart = () -> {

@@ -23,30 +23,36 @@ public interface Part extends AutoCloseable {
      */
     void start(ActorContext<?> context, AgentContext agent);
 
-    /** The requests of other agents that this part answers. Called once, after every part is open. */
+    /** The endpoints at which this part answers other agents' requests. Called once, after every part is open. */
     default List<PeerEndpoint<?>> endpoints() {
         return List.of();
     }
 
-    /** An appliance was added to the peers in the settings. Any thread; must not block. */
+    /** Called when an appliance is added to the peers in the settings. May run on any thread and must not block. */
     default void peerAdded() {}
 
-    /** Whether a saga is open: as long as it is, the actor system is not restarted. Any thread; must not block. */
+    /**
+     * Whether a saga is in progress, which prevents a restart of the actor system. May run on any thread and must not
+     * block.
+     */
     default boolean openSaga() {
         return false;
     }
 
-    /** The claims to report in a hello. Any thread; must not block. */
+    /** The claims to report in a hello. May run on any thread and must not block. */
     default List<Hello.GroupClaim> groups() {
         return List.of();
     }
 
-    /** Called once when the agent is told to stop, in reverse order, while its actors still run. May wait for peers. */
+    /**
+     * Called once when the agent is told to stop, while the actors are still running. Parts are called in reverse order
+     * and may wait for peers.
+     */
     default void beforeStop() {}
 
     /**
-     * Called once when the agent stops, after its actors and in reverse order. Unless the operating system is shutting
-     * down, it returns within a second and does not touch what is served.
+     * Called once after the agent's actors have stopped. Parts are closed in reverse order. Unless the operating system
+     * is shutting down, this method must return within a second and leave the groups' resources running.
      */
     @Override
     default void close() {}

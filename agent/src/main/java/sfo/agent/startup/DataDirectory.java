@@ -33,14 +33,14 @@ public final class DataDirectory implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(DataDirectory.class);
     private static final String RESERVE = "reserve";
     private static final String FILES = "reserve.files";
-    /** A second reserve, freed only for a handover, so that whatever fills the disk cannot consume it. */
+    /** A second reserve. It is freed only for a handover, so a program that fills the disk cannot use it up first. */
     private static final String FOR_HANDOVER = "reserve.handover";
 
     private static final int HANDOVER_FILES = 8;
     private static final int RESERVE_BYTES = 4 << 20;
     /**
-     * The reserve is released below this much free space, which exceeds the journal's growth between two checks. If
-     * another program fills the disk faster, the next start releases it.
+     * The reserve is released when free space falls below this many bytes, which is more than the journal grows between
+     * two checks. If another program fills the disk before the next check, the reserve is released at the next start.
      */
     private static final long LEAST_ROOM = 2 << 20;
 
@@ -127,7 +127,7 @@ public final class DataDirectory implements AutoCloseable {
         fault = now;
     }
 
-    /** Recreates the reserve once there is ample space, so that it is not released again at once. */
+    /** Recreates the reserve, but only when there is ample space. Otherwise it would soon be released again. */
     private void reserveAgain() {
         try {
             boolean room = hasRoom(folder, disk, 2 * RESERVE_BYTES + LEAST_ROOM, 2 * RESERVE_FILES + LEAST_FILES);
@@ -152,7 +152,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** If the disk is full, frees the reserve for a handover. Ends when {@link #fault} has been updated. */
+    /** If the disk is full, frees the reserve for a handover. Completes when {@link #fault} has been updated. */
     public CompletionStage<Void> makeRoom() {
         if (fault.isEmpty()) {
             return CompletableFuture.completedFuture(null);
@@ -175,8 +175,8 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Tests a write and returns any error. Only a write reveals a read-only disk, and the memory-mapped journal would
-     * crash the process on it.
+     * Makes a test write and returns any error. Only a write reveals that the disk has become read-only, and a write by
+     * the memory-mapped journal would crash the process.
      */
     private Optional<String> testWrite() {
         try {

@@ -1,6 +1,8 @@
 package sfo.agent.startup;
 
-/** The limits of the JDK's HTTP servers. It reads them once, from system properties, and applies them to each server. */
+/**
+ * Limits for the JDK's HTTP servers. The JDK reads them once from system properties and applies them to all servers.
+ */
 public final class HttpLimits {
     private HttpLimits() {}
 

@@ -13,8 +13,8 @@ import sfo.ops.exec.Architecture;
 import sfo.ops.exec.Bundled;
 
 /**
- * Unpacks the agent's native libraries into its data directory before the libraries' own loaders run. In the temporary
- * directory, every killed agent would leave a copy behind, and a noexec mount would kill the JVM.
+ * Unpacks the agent's native libraries into its data directory before the libraries' own loaders run. Those loaders use
+ * the temporary directory, where every killed agent would leave a copy behind, and a noexec mount would kill the JVM.
  */
 public final class NativeLibraries {
     private static final String DIRECTORY = "native";

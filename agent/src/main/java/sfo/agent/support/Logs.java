@@ -19,8 +19,8 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
 /**
- * Finds and reads logs. Only files with known names are touched: their neighbours include secrets, and FUSE files on
- * which even stat can hang.
+ * Finds and reads logs. Only files with known names are touched, because the same directories hold secrets, as well as
+ * FUSE files on which even stat can hang.
  */
 final class Logs {
     static final int MAX_BYTES = 512 << 10;

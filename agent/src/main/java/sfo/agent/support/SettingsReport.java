@@ -20,8 +20,9 @@ import sfo.config.load.Settings;
 import sfo.protocol.json.Json;
 
 /**
- * The settings as a support bundle shows them, under the keys of the settings file. Each is named here, so a new setting
- * stays out until someone decides that it is no secret. The file itself is never copied: its comments may hold anything.
+ * Lists the settings for a support bundle, under the keys of the settings file. Settings are listed explicitly, so a
+ * new setting is omitted until a developer confirms that it is not secret. The file itself is never copied, because its
+ * comments may contain secrets.
  */
 final class SettingsReport {
     /**
@@ -156,7 +157,7 @@ final class SettingsReport {
         return files;
     }
 
-    /** Reads the file whatever its mode is: a secret that is badly protected is still a secret. */
+    /** Reads the secrets to redact from a file, even if the file's permissions are unsafe. */
     static List<String> secretsIn(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             return new String(in.readNBytes(MAX_SECRET_FILE), StandardCharsets.UTF_8)

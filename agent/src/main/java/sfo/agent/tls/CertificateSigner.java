@@ -29,15 +29,17 @@ public final class CertificateSigner {
     private static final Duration LIMIT = Duration.ofSeconds(18);
     private static final int LEAST_BITS = 2048;
 
-    /** Both are Base64 of a DER encoding. */
+    /** The signed certificate and the CA's certificate, each as Base64 of its DER encoding. */
     public record Renewed(String certificate, String authority) {}
 
     private CertificateSigner() {}
 
     /**
-     * @param publicKey Base64 of its X.509 encoding
+     * Signs a member certificate for the public key.
+     *
+     * @param publicKey Base64 of the key's X.509 encoding
      * @return the certificate, as Base64 of its DER encoding
-     * @throws Invalid unless it is an RSA key of at least 2048 bits
+     * @throws Invalid if the key is not an RSA key of at least 2048 bits
      */
     public static String sign(Path authorityKey, Path authority, String appliance, String publicKey)
             throws HostException {
@@ -51,7 +53,7 @@ public final class CertificateSigner {
     }
 
     /**
-     * Signs a dashboard's certificate, and returns it with the CA's certificate as it is.
+     * Signs a dashboard's certificate, and returns it with the CA's unchanged certificate.
      *
      * @param names an IP address, and then at least one host name
      */
@@ -81,7 +83,7 @@ public final class CertificateSigner {
         return new Renewed(lines.get(lines.size() - 2), lines.get(lines.size() - 1));
     }
 
-    /** Adds the directory {@code keys} beside the agent's libraries. */
+    /** The agent's class path, plus the libraries in the {@code keys} directory next to the agent's own libraries. */
     private static String classPath() {
         String own = System.getProperty("java.class.path");
         return Stream.concat(

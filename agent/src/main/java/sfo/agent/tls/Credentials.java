@@ -60,14 +60,15 @@ public final class Credentials {
         return both;
     }
 
-    /** A context for mutual TLS that follows every {@link #install}. Established connections are not affected. */
+    /** A context for mutual TLS that uses the certificates of the latest {@link #install} for each new connection. */
     public SSLContext context() {
         return new CurrentContext(() -> loaded.context());
     }
 
     /**
-     * Checks the certificates, stores them and starts to use them. The replaced ones are kept as {@code FILE.old}. Both
-     * CA certificates have the same key, so the files still fit together after a crash between the two writes.
+     * Checks the certificates, stores them and starts to use them. The replaced ones are kept as {@code FILE.old}. The
+     * old and new CA certificates have the same key, so the files still match if the agent crashes after writing only
+     * one of them.
      */
     public synchronized void install(Certificates next) throws CertificateRefused {
         Certificates previous = certificates();

@@ -54,7 +54,7 @@ import sfo.protocol.model.Names;
  * Creates the keys for mutual TLS: one certificate authority per site, and a key and signed certificate per appliance.
  */
 public final class Keys {
-    /** Larger keys take seconds to generate, and these protect no long-term secrets. */
+    /** The RSA key size. Larger keys take seconds to generate, and these keys protect no long-term secrets. */
     private static final int BITS = 2048;
 
     private static final long YEARS = 10;
@@ -140,7 +140,7 @@ public final class Keys {
         return certificate;
     }
 
-    /** @throws Invalid unless an appliance's files can have this name */
+    /** @throws Invalid if the name is not a valid appliance name, or would clash with the CA's file names */
     public static String checkName(String name) {
         if (Names.appliance("appliance", name).equalsIgnoreCase("ca")) {
             throw new Invalid("appliance", name, "another name; ca.key and ca.crt are the files of the CA");
@@ -276,8 +276,8 @@ public final class Keys {
     }
 
     /**
-     * Begins a certificate with key identifiers, which strict verifiers such as Python 3.13 require. A CA from before
-     * 0.3.0 gets its own identifier when its validity is extended.
+     * Begins a certificate with key identifiers, which strict verifiers such as Python 3.13 require. A CA certificate
+     * created before 0.3.0 has no key identifier until its validity is extended.
      */
     private static X509v3CertificateBuilder issuedBy(
             X509Certificate authority, X500Name subject, PublicKey key, long days)

@@ -13,7 +13,7 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Trusts the servers of the one CA whose certificate has a given fingerprint. The server must send that certificate. */
+/** Trusts only servers certified by the CA with a given fingerprint. The server must send the CA's certificate. */
 public final class PinnedAuthority implements X509TrustManager {
     /** The server's chain does not contain the pinned CA. */
     public static final class Mismatch extends CertificateException {

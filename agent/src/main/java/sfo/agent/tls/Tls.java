@@ -216,7 +216,9 @@ public final class Tls {
         }
     }
 
-    /** Validates the chain as usual, but requires the common member name instead of a host name. */
+    /**
+     * Validates the chain as usual, but requires the name that all member certificates share instead of a host name.
+     */
     static final class Members extends X509ExtendedTrustManager {
         private final X509TrustManager chains;
 

@@ -29,7 +29,7 @@ public final class WebCertificate {
     private static final int BITS = 2048;
     private static final String AUTHORITY_KEY_IDENTIFIER = "2.5.29.35";
 
-    /** Has the CA sign a key. */
+    /** Obtains a certificate for a public key from the CA. */
     public interface Issuer {
         Certificates sign(PublicKey key) throws CertificateRefused;
     }
@@ -82,15 +82,15 @@ public final class WebCertificate {
         }
     }
 
-    /** Replaces both files, unless the issuer refuses. */
+    /** Replaces the key and the certificate. Changes nothing if the issuer refuses to sign. */
     public void renew(Issuer issuer) throws IOException, CertificateRefused {
         try {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
             generator.initialize(BITS);
             KeyPair pair = generator.generateKeyPair();
             byte[] certificate = issuer.sign(pair.getPublic()).own().getEncoded();
-            // Delete the certificate first. After a crash, a missing certificate is requested again, but one that does
-            // not match the key is not.
+            // Delete the certificate first, in case of a crash between the writes. A missing certificate is requested
+            // again, whereas a certificate that does not match the key would be kept.
             Durable.delete(files.certificate());
             SecretFile.write(files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
             SecretFile.write(files.certificate(), pem("CERTIFICATE", certificate));

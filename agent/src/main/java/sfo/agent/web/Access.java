@@ -14,8 +14,8 @@ record Access(List<String> names) {
     private static final Pattern ADDRESS = Pattern.compile("\\[.*|\\d{1,3}(\\.\\d{1,3}){3}");
 
     /**
-     * Checks the Host header. A foreign site can point its own name at this server (DNS rebinding), but it cannot do
-     * that with an address.
+     * Accepts a Host header only if it is an IP address, localhost or a configured name. This prevents DNS rebinding,
+     * in which another site points its own name at this server.
      */
     boolean allowsHost(List<String> headers) {
         Matcher host = HOST.matcher(headers.size() == 1 ? headers.get(0).toLowerCase(Locale.ROOT) : "");
@@ -27,7 +27,7 @@ record Access(List<String> names) {
 
     /**
      * Whether the request comes from this server's own page. Also true for clients other than browsers, which send
-     * neither header.
+     * neither Origin nor Sec-Fetch-Site.
      */
     static boolean isSameOrigin(Headers request) {
         String origin = request.getFirst("Origin");
@@ -36,7 +36,10 @@ record Access(List<String> names) {
                 && (origin == null || origin.replaceFirst("^https?://", "").equalsIgnoreCase(request.getFirst("Host")));
     }
 
-    /** The bearer token, or the password of any user; empty if there is neither. */
+    /**
+     * The token in an Authorization header: the bearer token, or the Basic password whatever the user name. Empty if
+     * there is neither.
+     */
     static String presented(String header) {
         String[] parts = header.strip().split(" +", 2);
         if (parts.length == 2 && parts[0].equalsIgnoreCase("Bearer")) {

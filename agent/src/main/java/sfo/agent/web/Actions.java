@@ -23,7 +23,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 
-/** Shows the plan of an {@link Action} and runs it, in both cases as a command of the command line. */
+/** Plans and runs an {@link Action} by invoking the corresponding CLI command. */
 public final class Actions {
     private static final Logger LOG = LoggerFactory.getLogger(Actions.class);
 

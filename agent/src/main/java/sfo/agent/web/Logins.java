@@ -24,8 +24,8 @@ final class Logins {
     }
 
     /**
-     * A client's wrong tokens. Only distinct ones count, because a page that polls with one outdated token is not
-     * guessing.
+     * The wrong tokens that a client has sent. Repeats of a token count once, because a page that keeps polling with an
+     * outdated token is not guessing.
      */
     private record Failures(long since, Set<String> hashes) {}
 
@@ -36,7 +36,7 @@ final class Logins {
         this.nanos = nanos;
     }
 
-    /** @param accepted hashes of tokens; an empty one matches nothing */
+    /** @param accepted the hashes of the valid tokens; an empty hash matches no token */
     synchronized Verdict check(InetAddress client, String token, List<String> accepted) {
         long now = nanos.getAsLong();
         failures.values().removeIf(past -> now - past.since() > WINDOW.toNanos());

@@ -53,7 +53,7 @@ final class Metrics {
             samples.count(Metric.VOLUME_USED_BYTES, usage.usedBytes(), usage.group(), usage.volume());
             samples.count(Metric.VOLUME_SIZE_BYTES, usage.totalBytes(), usage.group(), usage.volume());
         }
-        // Oldest first, so that the newest operation of each kind remains.
+        // Record the oldest first, so that the newest operation of each kind overwrites the earlier samples.
         seen.operations().stream()
                 .sorted(Comparator.comparing(Views.SagaView::lastStarted))
                 .forEach(this::operation);
@@ -162,7 +162,10 @@ final class Metrics {
         });
     }
 
-    /** A mirror's lag is known on its primary. Only the standby knows the age of the snapshot that it would serve. */
+    /**
+     * Records the replica's lag. For a mirror, the primary reports it. For snapshot replication, the standby reports
+     * it, because only the standby knows the age of the snapshot that it would serve.
+     */
     private void lag(String group, Volume volume, MirrorState mirror) {
         boolean primary = mirror.role() == MirrorState.Role.PRIMARY;
         if (volume.bySnapshots()) {

@@ -3,7 +3,6 @@ package sfo.agent.web;
 import java.nio.charset.StandardCharsets;
 import sfo.protocol.json.Json;
 
-/** An HTTP response. */
 final class Response {
     static final String JSON = "application/json";
 

@@ -37,9 +37,12 @@ public record Routes(
             "css", "text/css; charset=utf-8",
             "js", "text/javascript; charset=utf-8",
             "svg", "image/svg+xml");
-    /** A path segment that cannot be taken for an option or a file of arguments. */
+    /** A path segment that the CLI parser cannot mistake for an option or an argument file. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][\\w.-]{0,252}");
-    /** The route for a group's auto-services. The active appliance answers it, because no other knows their runs. */
+    /**
+     * The route for a group's auto-services. The active appliance answers it, because only that appliance knows the
+     * services' run history.
+     */
     private static final String SERVICES_OF_GROUP = "services 1";
 
     private static final String SNAPSHOTS = "snapshots 1";

@@ -14,7 +14,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Collects the samples of one scrape and writes them with the Prometheus client. A series keeps its last value. */
+/**
+ * Collects the samples of one scrape and writes them with the Prometheus client. If a series is set twice, the last
+ * value wins.
+ */
 final class Samples {
     private final Labels common;
     private final String version;

@@ -40,7 +40,7 @@ public final class WebServer implements AutoCloseable {
         return start(settings, () -> hash, routes);
     }
 
-    /** @param readToken the current hash of the token for reading, instead of the token file */
+    /** @param readToken supplies the current hash of the read-only token; the token file in the settings is ignored */
     public static WebServer start(Monitoring.Http settings, Supplier<Optional<String>> readToken, Routes routes)
             throws IOException {
         HttpLimits.apply();

@@ -55,7 +55,10 @@ public final class Section {
         return text(key, "an appliance name, such as NAS01 or nas1.example.com", v -> Names.appliance(key, v));
     }
 
-    /** A literal address that others can reach: no wildcard, no multicast; names are never looked up. */
+    /**
+     * Reads an IP address that other hosts can reach. Wildcard addresses, multicast addresses and host names are
+     * rejected.
+     */
     String address(String key) {
         return text(key, "a literal IPv4 or IPv6 address, such as 10.77.0.11", v -> reachable(key, v));
     }
@@ -189,7 +192,7 @@ public final class Section {
         return Math.max(value, least);
     }
 
-    /** Literal addresses. */
+    /** Reads a list of IP addresses. */
     List<String> addresses(String key) {
         List<String> addresses = new ArrayList<>();
         for (ConfigValue value : list(key, "a list of addresses, such as [ 10.77.0.254 ]")) {
@@ -254,7 +257,10 @@ public final class Section {
         note(object.get(key), key, shown, expected);
     }
 
-    /** A value as it was written, read by a function that throws {@link Invalid}. Empty if it is missing or invalid. */
+    /**
+     * Parses a value's original text with {@code read}, which throws {@link Invalid} to reject it. Returns empty if the
+     * value is missing or invalid.
+     */
     public <T> Optional<T> value(String key, Function<String, T> read) {
         return has(key) ? scalar(Objects.requireNonNull(object.get(key)), key, read) : Optional.empty();
     }

@@ -22,7 +22,7 @@ import sfo.protocol.model.Engine;
  * @param kernelNbd whether the built-in mirror prefers the kernel's NBD client to FUSE
  * @param joining how further appliances join
  * @param allowedUnits the systemd units that a group may start on this appliance
- * @param defaultEngine what mirrors a new volume on block devices
+ * @param defaultEngine the default mirror engine for new volumes on block devices
  * @param encryptDrbd whether a new DRBD volume of this appliance must be encrypted
  */
 public record Settings(
@@ -233,9 +233,9 @@ public record Settings(
     }
 
     /**
-     * @param peersFile where the agent records appliances that joined; if empty, it accepts none
-     * @param authorityKey the CA's private key, on the appliance that issues join tokens
-     * @param port where that appliance listens while a token is valid
+     * @param peersFile the file in which the agent records appliances that joined; if empty, no appliance can join
+     * @param authorityKey the CA's private key; present on the appliance that issues join tokens
+     * @param port the port on which the issuing appliance listens while a token is valid
      */
     public record Joining(Optional<Path> peersFile, Optional<Path> authorityKey, int port) {
         public static final int PORT = 7803;

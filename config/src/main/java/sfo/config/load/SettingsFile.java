@@ -29,14 +29,19 @@ import sfo.protocol.model.Names;
 
 /** Reads a settings file (HOCON; see {@code sfo-example.conf} beside this class's resources). */
 public final class SettingsFile {
-    /** The kernel allows 107 bytes, and the agent first binds the socket under a longer name. */
+    /**
+     * The maximum length of the socket's path. The kernel allows 107 bytes, but the agent first binds the socket under
+     * a longer name.
+     */
     private static final int LONGEST_SOCKET = 100;
 
     private static final Pattern SIDE_BY_SIDE = Pattern.compile("\\}\\s*\\{");
 
     private static final Pattern FENCE_AGENT = Pattern.compile("fence_[A-Za-z0-9_-]+");
     private static final Pattern ONE_LINE = Pattern.compile(".+");
-    /** Matches the names of secret options. An option that names a script which prints the secret does not match. */
+    /**
+     * Matches the names of fence options that hold a secret. Options for a script that prints the secret are excluded.
+     */
     private static final Pattern SECRET = Pattern.compile("(?i)(passw|secret|token)(?!.*script)");
 
     private final List<Problem> problems = new ArrayList<>();

@@ -49,14 +49,14 @@ public final class StandaloneFile {
     }
 
     /**
-     * @param read takes what it needs from the file's top level
-     * @throws SettingsErrors with every problem of the file, and those that {@code read} has noted
+     * @param read builds the result from the file's top-level object
+     * @throws SettingsErrors with all problems in the file, including those that {@code read} recorded
      */
     public static <T> T read(Path file, Function<Section, T> read) {
         return read(file, new StandaloneFile(file).text(), read);
     }
 
-    /** Reads text that is not stored. {@code file} names it in problems. */
+    /** Reads from a string instead of a file. {@code file} is the name to show in error messages. */
     public static <T> T read(Path file, String text, Function<Section, T> read) {
         StandaloneFile reader = new StandaloneFile(file);
         reader.checkTokens(text);

@@ -21,7 +21,7 @@ public record WebhookAddress(Format format, URI url) {
     private static final Pattern NTFY_PATH = Pattern.compile(".*/[-_A-Za-z0-9]{1,64}");
 
     public enum Format {
-        /** The agent's own fields, without a prefix. */
+        /** The agent's own JSON format, used when the URL has no prefix. */
         JSON,
         SLACK,
         MATTERMOST,

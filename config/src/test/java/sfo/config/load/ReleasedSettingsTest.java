@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 import sfo.testing.Released;
 
-/** The example settings of a release load with the same meaning, including the keys that it shows as comments. */
+/** Checks that each release's example settings, including the commented-out keys, still load with the same meaning. */
 @ParameterizedClass
 @EnumSource(Released.class)
 class ReleasedSettingsTest {

@@ -71,7 +71,10 @@ class SettingsKeyTest {
         }
     }
 
-    /** The phrase for a default that is not a literal, or "" if the loaded value does not match it. */
+    /**
+     * For a default that the catalogue describes in words, returns the expected phrase, or "" if the loaded value
+     * contradicts that phrase.
+     */
     private String describedDefault(SettingsKey key, Settings loaded) throws IOException {
         Settings.Peer peer = loaded.peers().get(0);
         Settings.Fence fence = peer.fence().orElseThrow();

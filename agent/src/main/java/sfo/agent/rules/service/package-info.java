@@ -1,4 +1,4 @@
-/** Judges whether snapshot and sync services protect the data: their deadlines and the space that they need. */
+/** Checks that snapshot and sync services meet their deadlines and have the disk space that they need. */
 @NullMarked
 package sfo.agent.rules.service;
 

@@ -76,8 +76,8 @@ public final class SnapshotRules {
     }
 
     /**
-     * Reports the members without snapshot support. Such a member would serve half-restored data after a failover, and
-     * drop manual snapshots from its replica.
+     * Reports the members without snapshot support. A member without it would serve half-restored data after a
+     * failover, and drop manual snapshots from its replica.
      */
     public static List<Reason> olderMembers(List<Views.SurveyView> members) {
         return members.stream()
