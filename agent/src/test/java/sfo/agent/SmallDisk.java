@@ -10,7 +10,7 @@ import org.awaitility.Awaitility;
 
 /** A small tmpfs that stays mounted until it is closed. The test is skipped without permission to mount. */
 public record SmallDisk(Path path) implements AutoCloseable {
-    /** Mounts it as {@code small} in the directory, with these tmpfs options. */
+    /** Mounts a tmpfs with the given options on a new subdirectory named {@code small}. */
     public static SmallDisk in(Path folder, String options) throws IOException, InterruptedException {
         Path small = Files.createDirectory(folder.resolve("small"));
         assumeTrue(
@@ -19,7 +19,7 @@ public record SmallDisk(Path path) implements AutoCloseable {
         return new SmallDisk(small);
     }
 
-    /** Retries, because a process that another test is starting holds this JVM's open files until it calls exec. */
+    /** Retries the unmount. A child process forked by another test holds this JVM's open files until it calls exec. */
     @Override
     public void close() {
         Awaitility.await().until(() -> run("umount", path.toString()));

@@ -13,7 +13,10 @@ import java.util.function.Function;
 import sfo.config.load.Settings;
 import sfo.protocol.model.Inventory;
 
-/** An actor system with only {@link Backups}. It joins no cluster, because the senders need none. */
+/**
+ * An actor system with only {@link Backups}. It joins no cluster, because sending backups does not require cluster
+ * membership.
+ */
 final class Appliance implements AutoCloseable {
     static final Backups.Pace PACE = new Backups.Pace(
             Duration.ofMillis(200), Duration.ofMillis(1500), Duration.ofMillis(800), Duration.ofSeconds(30));

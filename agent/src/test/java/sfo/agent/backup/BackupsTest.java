@@ -142,7 +142,8 @@ class BackupsTest {
                 .isEqualTo(1);
         assertThat(checks.receiveMessage(SOON).newest().orElseThrow().ref()).isEqualTo(ref);
         assertThat(b().<Inventory>ask(r -> new Backups.Show("a", 2, r))).isEqualTo(inventory(2));
-        // The damaged file and its reason remain, and do not hide the valid copy after a restart.
+        // The damaged backup and the file that explains the damage are kept. They must not hide the valid copy after a
+        // restart.
         assertThat(file.resolveSibling(ref.epoch() + "-2.bad")).hasBinaryContent(bytes);
         assertThat(file.resolveSibling(ref.epoch() + "-2.why")).isNotEmptyFile();
         b().close();

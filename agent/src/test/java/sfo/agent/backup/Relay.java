@@ -29,7 +29,7 @@ final class Relay implements AutoCloseable {
         return server.getLocalPort();
     }
 
-    /** The total sent to the appliance. */
+    /** The number of bytes sent to the appliance so far. */
     long bytes() {
         return bytes.get();
     }

@@ -81,7 +81,7 @@ class CertCommandsTest {
         }
     }
 
-    /** Its certificates expire in a day. */
+    /** A test appliance whose certificates expire in a day. */
     private final class Appliance {
         final Path home;
         final Settings settings;

@@ -750,7 +750,7 @@ class CommandRunnerTest {
     /** Configuration files to import. */
     private static final String OLD = "../ops-adapters/src/test/resources/sfo/ops/share/importer/old/";
 
-    /** Valid arguments for each subcommand that ends by itself. */
+    /** Valid arguments for each subcommand that exits without being interrupted. */
     private static final Map<String, String> REQUESTS = Map.ofEntries(
             Map.entry("status", "g1"),
             Map.entry("members", ""),

@@ -109,7 +109,10 @@ final class CommandsPage {
                 .toList();
     }
 
-    /** The launcher runs these commands as separate programs, and the tree has only placeholders for them. */
+    /**
+     * Returns the real specification of a command that the launcher runs as a separate program. The main command tree
+     * has only a placeholder for it.
+     */
     private static CommandSpec program(CommandSpec command) {
         return switch (command.qualifiedName()) {
             case "sfo agent" -> new CommandLine(Main.class).getCommandSpec();

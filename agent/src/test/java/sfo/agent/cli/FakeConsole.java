@@ -19,7 +19,7 @@ import sfo.agent.operations.Operations;
 public final class FakeConsole implements Console {
     public final StringBuilder out = new StringBuilder();
     final StringBuilder err = new StringBuilder();
-    /** The pieces of {@code out}. Safe to read while a command is running. */
+    /** Each string that was appended to {@code out}. Safe to read while a command is running. */
     final List<String> said = new CopyOnWriteArrayList<>();
 
     final List<String> questions = new ArrayList<>();

@@ -552,7 +552,7 @@ public final class FakeOperations
                 new Views.PluginView("ganesha", "share", "", false, List.of("ganesha.nfsd: apt install nfs-ganesha")));
     }
 
-    /** An operation that never ends by itself. */
+    /** Makes operations stay pending until the test completes the returned future. */
     public CompletableFuture<Answer> pending() {
         CompletableFuture<Answer> open = new CompletableFuture<>();
         outcome = open;

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.Volume;
 
-/** The agent is appliance b, and finds a pool named old of 1 GiB on every device. */
+/** Tests {@code --keep-data}. The fake agent runs on b and finds a 1 GiB pool named "old" on every device. */
 class KeepDataTest {
     private static final String CREATE = "cdp create g1/x --keep-data --backing b=/dev/sdb";
 

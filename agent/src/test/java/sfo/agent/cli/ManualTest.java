@@ -38,7 +38,7 @@ class ManualTest {
     private static final Pattern REPOSITORY_PATH =
             Pattern.compile("\\.?(agent|protocol|config|ops-adapters|it-tests|ci|mvnw)(/\\S+)?");
 
-    /** These need a file or a third appliance that the fake agent lacks, so they are parsed but not run. */
+    /** These commands need a file or a third appliance that the fake agent lacks, so they are parsed but not run. */
     private static final Pattern PARSED_ONLY = Pattern.compile(
             "sfo (init|join)( .*)?|sfo (apply|restore|snapshot|share import|target import|group replace|backup export|backup restore|support-bundle) .*");
 
@@ -158,7 +158,10 @@ class ManualTest {
         }
     }
 
-    /** An example must succeed in one of these states: a pair, no volume, no group, a witness, a ZFS pool, a spare and a unit. */
+    /**
+     * The setups in which the manual's examples are tried: a pair, no volume, no group, a witness, a ZFS pool, and a
+     * spare and a unit. Each example must succeed in at least one setup.
+     */
     private static Stream<FakeOperations> situations() {
         FakeOperations noVolume = new FakeOperations();
         noVolume.groups.set(

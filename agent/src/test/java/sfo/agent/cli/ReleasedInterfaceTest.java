@@ -12,7 +12,10 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 import sfo.testing.Released;
 
-/** Nothing that a release offered is removed or renamed. The lists were written by that release: do not edit them. */
+/**
+ * Checks that no part of a released interface is removed or renamed. Each release generated its own lists, so do not
+ * edit them.
+ */
 class ReleasedInterfaceTest {
     @TestFactory
     Stream<DynamicTest> everythingReleasedStillExists() throws IOException {

@@ -16,7 +16,7 @@ import sfo.agent.support.Bundles;
 import sfo.config.load.SettingsFile;
 import sfo.protocol.json.Json;
 
-/** Every planted secret contains "planted". */
+/** Tests {@code sfo support-bundle}. Every secret in the test data contains the word "planted". */
 @Timeout(60)
 class SupportBundleCommandTest {
     private static final String SETTINGS = """

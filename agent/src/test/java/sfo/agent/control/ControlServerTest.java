@@ -70,7 +70,7 @@ class ControlServerTest {
         return channel;
     }
 
-    /** All frames until the end. */
+    /** Reads frames until the end of the stream. */
     private static List<Frame> frames(SocketChannel channel) throws IOException {
         StringBuilder text = new StringBuilder();
         ByteBuffer buffer = ByteBuffer.allocate(8192);
@@ -364,7 +364,8 @@ class ControlServerTest {
     @HostTest
     void ctrlCDetachesAndTheOperationGoesOn() throws Exception {
         CompletableFuture<Answer> open = agent.pending();
-        // A test run in the background ignores SIGINT, and the client would inherit that.
+        // Reset SIGINT handling. When the tests run in the background they ignore SIGINT, and the client would inherit
+        // that setting.
         Process failover = client(List.of("env", "--default-signal=INT"), "failover", "g1");
         try {
             await().atMost(20, TimeUnit.SECONDS).until(() -> agent.asked.size() == 1);

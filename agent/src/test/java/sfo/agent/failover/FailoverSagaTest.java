@@ -407,7 +407,7 @@ class FailoverSagaTest {
         assertThat(host.there).isEmpty();
     }
 
-    /** I1: after a restart, the permit may have expired and its giver may be serving again. */
+    /** I1: after a restart, the permit may have expired and the appliance that issued it may be serving again. */
     @Test
     void doesNotRetryAnInterruptedOpenUnderAPermit() {
         store(intended(Kind.HAND_OVER, "one", "two", "open"));
@@ -537,8 +537,8 @@ class FailoverSagaTest {
     }
 
     /**
-     * The events for these steps, all done except the last, which has only its intent. End with "" to complete them
-     * all.
+     * Builds a journal in which the last step has only logged its intent and all earlier steps are done. Pass "" as the
+     * last step to mark every step as done.
      */
     private List<SagaEvent> intended(Kind kind, String... steps) {
         List<SagaEvent> events = new java.util.ArrayList<>();

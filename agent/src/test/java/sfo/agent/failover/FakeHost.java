@@ -38,7 +38,7 @@ final class FakeHost implements Host {
 
     Runnable onAct = () -> {};
     Runnable onLook = () -> {};
-    /** Whether to end real leftover processes. */
+    /** Whether this fake really kills leftover processes. */
     boolean endsOrphans;
 
     boolean shuttingDown;
@@ -124,7 +124,7 @@ final class FakeHost implements Host {
         }
     }
 
-    /** Applies and reverts, in their order. */
+    /** The apply and revert operations, in the order in which they ran. */
     List<String> changes() {
         List<String> changes = new ArrayList<>(acts);
         changes.removeIf(a -> a.startsWith("inspect"));

@@ -46,7 +46,7 @@ final class InProcessAgents implements AutoCloseable {
     static final String ADDRESS = "10.77.0.100";
     private static final String GATEWAY = "10.77.0.254";
 
-    /** Messages that are lost. */
+    /** Selects the messages to drop. */
     volatile Predicate<PeerMessage> lost = message -> false;
 
     /** How often two appliances served at once. */
@@ -90,7 +90,7 @@ final class InProcessAgents implements AutoCloseable {
         return new GroupDefinition("files", 1, "a", List.of("a", "b"), List.of(slot), List.of(), List.of());
     }
 
-    /** Starts an appliance's agent; its host too, if that has no power. */
+    /** Starts an appliance's agent, and powers on its host if it is off. */
     void start(String appliance) throws Exception {
         EmbeddedHost host = EmbeddedHost.open(settings(appliance));
         hosts.add(host);

@@ -18,7 +18,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Volume;
 
-/** Both sides of a mirror are compared piece by piece, while one of them changes. */
+/** Tests the piece-by-piece comparison of a mirror's two replicas while one of them is being written. */
 @Timeout(60)
 class ReplicaComparerTest {
     private static final Volume TANK = new Volume(

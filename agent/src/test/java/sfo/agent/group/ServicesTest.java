@@ -41,7 +41,9 @@ import sfo.protocol.model.ServiceHistory;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.ServiceRun.Outcome;
 
-/** The active appliance runs each due service once, and stores the result where its successor can read it. */
+/**
+ * The active appliance runs each due service once, and stores the result where the next active appliance can read it.
+ */
 @Timeout(60)
 class ServicesTest {
     private static final Duration SOON = Duration.ofSeconds(20);

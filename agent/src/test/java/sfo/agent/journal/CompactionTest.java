@@ -51,7 +51,7 @@ class CompactionTest {
 
     private record Store(List<StoredEvent> events, ActorRef<List<StoredEvent>> reply) {}
 
-    /** Its state is the list of its events. */
+    /** A persistent actor whose state is the list of its events. */
     private static final class Recorder extends EventSourcedBehavior<Store, StoredEvent, List<StoredEvent>> {
         Recorder(String id) {
             super(PersistenceId.ofUniqueId(id));
@@ -76,7 +76,7 @@ class CompactionTest {
         }
     }
 
-    /** Stores the events one at a time, and returns those that were replayed before. */
+    /** Replays the journal, then stores the new events one at a time. Returns the replayed events. */
     private List<StoredEvent> store(String plugin, String id, List<? extends StoredEvent> events) {
         ActorTestKit kit = ActorTestKit.create(ConfigFactory.parseMap(Map.of(
                         "akka.persistence.journal.leveldb.class",
@@ -118,7 +118,8 @@ class CompactionTest {
         long ordinal = 0;
         events.add(new GroupEvent.Skipped(++ordinal, List.of("smb:docs", "nfs:home"), Sample.NOON));
         for (int edit = 1; edit <= 300; edit++) {
-            // Removing smb:docs clears its skip permanently, even though the share is added again.
+            // Edit 7 removes smb:docs, which clears its "skipped" mark. The mark must stay cleared when the next edit
+            // adds the share again.
             GroupDefinition group =
                     edit == 7 ? Sample.group().withShares(List.of(Sample.nfs("home", 2))) : Sample.group();
             ordinal += gap && edit == 100 ? 2 : 1;
@@ -189,7 +190,7 @@ class CompactionTest {
         assertThat(replayed).hasSizeLessThan(whileRunning ? 2 * Compaction.THRESHOLD + 12 : 12);
     }
 
-    /** Large enough to be stored compressed. */
+    /** A plan that is large enough to be stored compressed. */
     private static Plan plan(int edit) {
         List<Share> shares = IntStream.rangeClosed(1, 300)
                 .mapToObj(id -> Sample.smb("s" + edit + "-" + id, id))

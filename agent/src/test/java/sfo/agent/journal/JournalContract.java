@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.startup.StartRefused;
 import sfo.protocol.events.GroupEvent;
 
-/** What the check at startup does with either implementation of LevelDB. */
+/** Tests the journal's startup check. Each LevelDB implementation has a subclass. */
 abstract class JournalContract {
     private static final int EVENTS = 20;
 

@@ -145,7 +145,7 @@ class HelloTest {
         return new Settings.Peer(name, "127.0.0.1", 1, port, "127.0.0.1");
     }
 
-    /** Requests may fail meanwhile, but the first answer must be right. */
+    /** Waits until b answers again. Requests may fail during the wait, but the first answer must be correct. */
     private void assertAnswersAgain(HelloClient client, int seconds) {
         Invariants.holdsWithin(Duration.ofSeconds(seconds), "b answers", () -> {
             try {

@@ -24,7 +24,7 @@ import sfo.agent.rules.alert.Notice;
 import sfo.agent.startup.HttpLimits;
 import sfo.protocol.json.Json;
 
-/** Delivers to local receivers that reject what breaks their service's documented schema. */
+/** Delivers to local receivers that imitate each service and reject payloads that violate its documented schema. */
 @Timeout(60)
 class WebhookFormatsTest {
     private static final String MARKUP =

@@ -149,7 +149,10 @@ public final class Sample {
         return mirror(sync, Optional.empty());
     }
 
-    /** A heartbeat from c, under a's first claim, that relays this heartbeat mark of a. */
+    /**
+     * A heartbeat in which c reports {@code mark} as the last heartbeat mark it received from a. It carries a's first
+     * claim.
+     */
     public static Beat tells(String mark) {
         Map<String, String> heard = Map.of("a", mark);
         return new Beat("c", "files", "x", 3, claim(1, "a"), false, true, List.of(), List.of(), "m", heard, false);

@@ -7,7 +7,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.Reason;
 
-/** Checks what a message must tell an operator, without fixing its wording. */
+/** Asserts that a message contains the facts an operator needs, without depending on its exact wording. */
 public final class Says {
     private Says() {}
 
@@ -32,13 +32,13 @@ public final class Says {
         };
     }
 
-    /** A refusal without reasons that reports that nothing changed. */
+    /** Expects a refusal that has no reasons and says "No changes were made". */
     public static Consumer<Answer> refusal(String... named) {
         return answer(ExitCode.REFUSED, named)
                 .andThen(answer -> assertThat(answer.text()).contains("No changes were made"));
     }
 
-    /** A refusal with one blocking reason that reports that nothing changed. */
+    /** Expects a refusal that has exactly one blocking reason and says "No changes were made". */
     public static Consumer<Answer> refusedFor(String code, String... named) {
         return answer -> {
             assertThat(answer.exit()).isEqualTo(ExitCode.REFUSED);

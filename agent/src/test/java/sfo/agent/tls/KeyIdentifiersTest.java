@@ -17,7 +17,10 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Strict X.509 verification requires that a certificate names its issuer's key, and that the CA names its own. */
+/**
+ * Strict X.509 verification requires an authority key identifier in each issued certificate, and a subject key
+ * identifier in the CA's certificate.
+ */
 class KeyIdentifiersTest {
     @Test
     void newCertificatesNameTheKeyOfTheirAuthority(@TempDir Path keys) throws Exception {

@@ -56,7 +56,10 @@ class BackupPartsTest {
                 .isEmpty();
     }
 
-    /** Every version must choose the same boundaries. This computes the gear hash from its definition at each byte. */
+    /**
+     * Every release must split a payload at the same boundaries. The test finds the expected boundaries by computing
+     * the gear hash from its definition at each byte.
+     */
     @Test
     void boundariesFollowTheGearHashWithinTheSizeLimits() {
         SplittableRandom numbers = new SplittableRandom(0x5f0ba6b5L);

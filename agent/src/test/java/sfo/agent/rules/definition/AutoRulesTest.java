@@ -218,7 +218,10 @@ class AutoRulesTest {
         assertThat(AutoRules.expired(service, List.of(first, second), NOON)).containsExactly(first);
     }
 
-    /** The destination may have changed hands, or been restored from an older copy. */
+    /**
+     * The destination's snapshots can differ from the source's, because it may have changed owners or been restored
+     * from an older copy.
+     */
     @Test
     void sendsFromTheNewestCommonSnapshot() {
         AutoService sync = sync("btrfs://vault/srv");

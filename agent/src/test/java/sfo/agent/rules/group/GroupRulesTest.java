@@ -36,7 +36,7 @@ class GroupRulesTest {
         assertThat(GroupRules.standing(defined(), "a", "boot")).isEqualTo(Standing.STANDS_BY);
     }
 
-    /** A failover needs the owner's config backup, even if the owner was not serving when it died. */
+    /** A failover needs the config backup of the claim's owner, even if that appliance was not serving when it died. */
     @Test
     void backsUpAGroupWhileOwningItsClaim() {
         GroupState named = knows(defined(), A1);

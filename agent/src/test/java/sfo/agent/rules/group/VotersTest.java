@@ -38,7 +38,7 @@ class VotersTest {
                 lease == 0 ? Optional.empty() : Optional.of(new Lease(lease)));
     }
 
-    /** Members a and b with these witnesses. An arrow introduces the witnesses of a pending change. */
+    /** Members a and b with these witnesses. For a pending change, pass {@code "OLD > NEW"}. */
     private static GroupDefinition pair(String witnesses) {
         String[] both = witnesses.split("> ?", -1);
         GroupDefinition first = Sample.group().on(terms(both[0].strip(), 0));

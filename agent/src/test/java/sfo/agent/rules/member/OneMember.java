@@ -51,7 +51,7 @@ public final class OneMember {
     public Member me;
     public GroupState state = GroupState.EMPTY;
     public Memory memory = Memory.fresh(0);
-    /** Monotonic time, and wall-clock time since noon. */
+    /** The current time. It is both the monotonic clock's reading and the wall clock's offset from noon. */
     public long millis;
 
     public Stopping stopping = Stopping.NOTHING;
@@ -353,7 +353,7 @@ public final class OneMember {
                 beat.leased());
     }
 
-    /** What the status reports as not in place. */
+    /** The resources that the status reports as broken. */
     public List<String> brokenResources() {
         Moment now = new Moment(wall(), millis * 1_000_000, "id", Map.of(), true);
         return MemberStatus.known(me, state, memory, now, Optional.empty()).broken();

@@ -10,7 +10,7 @@ import sfo.agent.rules.readiness.ComparisonRules.Look;
 import sfo.agent.rules.readiness.ComparisonRules.Verdict;
 import sfo.protocol.model.Volume;
 
-/** A write in flight is not damage, but a lasting difference is. */
+/** Replicas may differ briefly because of a write in flight. Only a lasting difference counts as damage. */
 class ComparisonRulesTest {
     private static Verdict verdict(Look... looks) {
         return ComparisonRules.verdict(Volume.Mode.SYNCHRONOUS, List.of(looks));

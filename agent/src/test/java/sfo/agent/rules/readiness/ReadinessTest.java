@@ -61,7 +61,10 @@ class ReadinessTest {
                 .isEmpty();
     }
 
-    /** The findings at second 13, given the seconds of the last relayed and the last direct response. */
+    /**
+     * The findings at second 13, if the last relayed response came at second {@code told} and the last direct response
+     * at second {@code word}.
+     */
     private static List<String> told(List<EvidenceView> evidence, long told, long word) {
         return LivenessRules.withTold(evidence, sign(told), sign(word), 13_000_000_000L).stream()
                 .map(EvidenceView::finding)

@@ -40,7 +40,7 @@ final class SagaDriver {
     private final double failingInverses;
     private final List<SagaEvent> journal = new ArrayList<>();
     private final Set<String> onHost = new TreeSet<>();
-    /** The running steps; true for a revert. */
+    /** Maps each running step to true if it is being reverted, or to false if it is being applied. */
     private final Map<String, Boolean> acting = new TreeMap<>();
 
     private final Set<String> troubles = new TreeSet<>();
@@ -91,7 +91,7 @@ final class SagaDriver {
         assertThat(replayed()).as("seed %d: a replay gives the same", seed).isEqualTo(state);
     }
 
-    /** Whether the run has ended. Half of the completed saga runs continue with an undo or release. */
+    /** Whether the run has ended. After a saga succeeds, half of the runs continue with an undo or a release. */
     private boolean isOver() {
         if (state.ended().isEmpty()) {
             return false;

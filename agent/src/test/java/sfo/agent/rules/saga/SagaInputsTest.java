@@ -149,7 +149,7 @@ class SagaInputsTest {
         assertThat(inTime.effects()).contains(new SagaEffect.Apply(open));
     }
 
-    // --- back
+    // --- rollback
 
     @Test
     void triesRevertThreeTimesAndCountsFailures() {
@@ -493,7 +493,8 @@ class SagaInputsTest {
     }
 
     /**
-     * Otherwise the member would restore its previous quorum settings, and a new lease filter would block all traffic.
+     * If the change were reported as failed, the member would restore its previous quorum settings, and the new lease
+     * filter would block all traffic.
      */
     @Test
     void aChangeSucceedsIfItWasStoredDespiteAJournalError() {

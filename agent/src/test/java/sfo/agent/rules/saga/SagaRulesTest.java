@@ -36,7 +36,7 @@ public class SagaRulesTest {
         assertThat(driver.state().ended()).as("seed %d", seed).isPresent();
     }
 
-    /** Guards against random runs that never reach some outcome or fault. */
+    /** Checks that the random runs, taken together, reach every outcome and every fault. */
     @Test
     void theRandomRunsCoverEveryOutcomeAndFault() {
         Map<String, Integer> seen = new java.util.TreeMap<>();

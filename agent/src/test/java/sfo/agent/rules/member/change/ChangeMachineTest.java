@@ -35,7 +35,9 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Step;
 
-/** The active appliance creates, changes and destroys a group, on all members or on none. */
+/**
+ * Tests that the active appliance's creation, change or destruction of a group takes effect on all members or on none.
+ */
 @Timeout(20)
 class ChangeMachineTest {
     private static final Claim A1 = claim(1, "a");

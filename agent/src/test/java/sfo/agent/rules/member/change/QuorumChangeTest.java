@@ -135,8 +135,8 @@ class QuorumChangeTest {
     }
 
     /**
-     * An appliance that was partitioned while it completed the change has a newer definition than its peers. The next
-     * active appliance must supersede it.
+     * An appliance that completed a change while partitioned has a newer definition than its peers. A change by the
+     * next active appliance must get a higher version than that definition.
      */
     @Test
     void givesChangeUnderNewerClaimHigherVersion() {
@@ -150,7 +150,7 @@ class QuorumChangeTest {
         assertThat(back.version()).isGreaterThan(settled.version());
     }
 
-    /** Otherwise two appliances could create different definitions with the same version. */
+    /** If the change continued, two appliances could create different definitions with the same version. */
     @Test
     void abortsChangeAfterLosingClaim() {
         for (boolean settling : List.of(true, false)) {
@@ -314,7 +314,7 @@ class QuorumChangeTest {
         assertThat(a.answer()).satisfies(Says.answer(ExitCode.USAGE, "\"files\" does not exist on a"));
     }
 
-    /** The peers may have lost their journals or missed the change. */
+    /** Peers may not know that b was removed, because they lost their journals or missed the change. */
     @Test
     void sendsDefinitionToPeersUnawareOfItsRemoval() {
         GroupDefinition before = group(NONE);
@@ -331,7 +331,10 @@ class QuorumChangeTest {
                 .isEmpty();
     }
 
-    /** d won a vote while it was being added, and the change was reverted. Only d can return that claim. */
+    /**
+     * Appliance d won a claim while it was being added to the group, and the addition was then reverted. Although d is
+     * not a member, only d can give the claim back.
+     */
     @Test
     void returnsClaimOwnedByNonMember() {
         GroupDefinition now = group(NONE);
@@ -441,7 +444,9 @@ class QuorumChangeTest {
                 .anyMatch(act -> act instanceof MemberEffect.Saga s && s.order() instanceof SagaRequest.Adjust);
     }
 
-    /** Otherwise the request would wait for the quorum change and finally roll it back. */
+    /**
+     * The share change must not wait for the pending quorum change, because it would eventually roll that change back.
+     */
     @Test
     void completesNoOpShareChangeDuringQuorumChange() {
         GroupDefinition both = group(NONE).towards(witness(0));

@@ -185,7 +185,10 @@ class WitnessTest {
         assertThat(decision.events()).isEmpty();
     }
 
-    /** Needed when a voter that the witness waits for is permanently gone. */
+    /**
+     * After losing its journal, a witness waits for other voters. If one of them is gone permanently, the operator must
+     * be able to end the wait.
+     */
     @Test
     void votesAgainAfterResolveFollowingJournalLoss() {
         GroupState state = heldByA(group(witness(0))).apply(new GroupEvent.Abstained(3, "its journal was lost", NOON));
@@ -225,8 +228,9 @@ class WitnessTest {
     }
 
     /**
-     * A new witness must wait, because its heartbeats confirm the active appliance's lease. An existing witness need
-     * not wait after it receives a definition, because a definition is not a heartbeat.
+     * A new witness must wait a full lease period before voting, because its heartbeats confirm the active appliance's
+     * lease. For an existing witness, receiving a definition does not restart the wait, because a definition is not a
+     * heartbeat.
      */
     @Test
     void waitsFullLeaseBeforeVotingOnlyWhenNewlyAdded() {

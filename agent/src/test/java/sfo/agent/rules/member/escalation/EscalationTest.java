@@ -39,7 +39,7 @@ import sfo.protocol.plan.Phase;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
-/** Members a and b and witness w exchange their real heartbeats, and the probes of a find faults. */
+/** Members a and b and witness w exchange their real heartbeats, and the health probes on appliance a report faults. */
 class EscalationTest {
     private static final GroupDefinition MANUAL = Voting.group(Voting.witness(5));
     private static final Fault DISK = Kind.DISK.fails("tank", "dead");

@@ -581,7 +581,10 @@ class FailoverMachineTest {
         assertThat(b.state.claim().appliance()).isEqualTo("a");
     }
 
-    /** Otherwise a voter that asks for the definition receives the older one and cannot vote. */
+    /**
+     * If b stored the newer definition later, a voter that asks b for the definition would receive the older version
+     * and could not vote.
+     */
     @Test
     void storesNewerBackupDefinitionBeforeRequestingVotes() {
         GroupDefinition three = Sample.members("a", "b", "c");

@@ -38,7 +38,10 @@ import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
-/** Invariant I1 in a handover: the source waits for the outcome, and the receiver opens only under a valid permit. */
+/**
+ * Invariant I1 in a handover: the source waits for the outcome, and the receiver brings up the interface only under a
+ * valid permit.
+ */
 @Timeout(20)
 class PermitTest {
     private static final Claim A1 = claim(1, "a");
@@ -548,8 +551,8 @@ class PermitTest {
     }
 
     /**
-     * A peer may take over once the lease of b's former claim expires. So b needs votes before it makes a claim that
-     * would outrank that peer's claim.
+     * A peer may take over once the lease of b's former claim expires. A new claim by b would outrank that peer's
+     * claim, so b must win a vote first.
      */
     @Test
     void needsVoteToReclaimUnpermittedOfferUnderLease() {
@@ -685,7 +688,7 @@ class PermitTest {
                 .isEmpty();
     }
 
-    /** While a probes b for a failover, b's operator hands the group back. */
+    /** While appliance a is probing b for a failover, an operator on b hands the group back to a. */
     @Test
     void doesNotAnswerPendingFailoverWithHandoverResult() {
         OneMember never = offered(a().wants(OneMember.failover()));

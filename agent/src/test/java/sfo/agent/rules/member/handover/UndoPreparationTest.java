@@ -183,7 +183,7 @@ class UndoPreparationTest {
                 .isEqualTo(Answer.refused("there is nothing to undo: a is the home of group files", List.of()));
     }
 
-    /** Needed after a resume without a peer's writes. Otherwise that peer could never be resynced. */
+    /** If the home resumed without a peer's writes, that peer cannot be resynced until its writes are discarded. */
     @Test
     void discardsPeersWritesOnHomeWithAcceptLoss() {
         OneMember a = OneMember.serving("a", GROUP, claim(1, "a"));

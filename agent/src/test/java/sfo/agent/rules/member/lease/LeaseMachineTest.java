@@ -162,7 +162,7 @@ class LeaseMachineTest {
         Decision begun = MemberRules.on(B, state, heard.memory(), at(11_000), new Input.Request("w", failover()));
         Decision waits = assessed(state, begun.memory(), 11_500);
         assertThat(claims(waits)).isFalse();
-        // 5 s, and 1.25 s for drift
+        // The wait is the 5 s lease plus 1.25 s for clock drift.
         Decision early = MemberRules.on(B, state, waits.memory(), at(16_249), new Input.Tick());
         assertThat(claims(early)).isFalse();
         assertThat(claims(MemberRules.on(B, after(state, early), early.memory(), at(16_250), new Input.Tick())))
@@ -248,14 +248,14 @@ class LeaseMachineTest {
         GroupMessage.Propose asked = new GroupMessage.Propose("b", "files", b2);
         assertThat(c.at(12_000).hears(asked).effects(MemberEffect.Send.class))
                 .contains(new MemberEffect.Send("b", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "c", b2, Claim.NONE)));
-        // 5 s, and 1.25 s for drift
+        // The wait is the 5 s lease plus 1.25 s for clock drift.
         assertThat(c.at(16_249).hears(asked).effects(MemberEffect.Send.class))
                 .contains(new MemberEffect.Send("b", Voting.refusal(Vote.ACTIVE_MAY_SERVE, "c", b2, Claim.NONE)));
         assertThat(c.at(16_250).hears(asked).effects(MemberEffect.Send.class))
                 .contains(new MemberEffect.Send("b", new GroupMessage.Acknowledge("c", "files", b2, b2)));
     }
 
-    /** Otherwise two heartbeats from one voter could keep two leases valid. */
+    /** If a voter confirmed a second appliance during the first one's lease, both could hold a valid lease at once. */
     @Test
     void confirmsNoOtherApplianceDuringLeaseButVotesForItsOwner() {
         GroupDefinition five = Sample.members("a", "b", "c", "d", "e").withLease(Optional.of(new Lease(5)));
@@ -264,7 +264,7 @@ class LeaseMachineTest {
         assertThat(c.tick().beat("a").abstains()).isFalse();
         c.at(11_000).on(beat("b", b2, Map.of(), false));
         assertThat(c.state.claim()).isEqualTo(b2);
-        // 5 s, and 1.25 s for drift
+        // The wait is the 5 s lease plus 1.25 s for clock drift.
         assertThat(c.at(16_249).tick().beat("b").abstains()).isTrue();
         assertThat(c.at(17_250).tick().beat("b").abstains()).isFalse();
 
@@ -277,7 +277,7 @@ class LeaseMachineTest {
                 .contains(new MemberEffect.Send("a", new GroupMessage.Acknowledge("c", "files", a3, a3)));
     }
 
-    /** Otherwise b would wait for the lease of a live appliance. */
+    /** If b kept waiting, it would wait for the lease of the new active appliance, which is alive. */
     @Test
     void abortsLeaseWaitWhenAnotherMemberTakesOver() {
         GroupDefinition three = Sample.members("a", "b", "c").withLease(Optional.of(new Lease(5)));
@@ -319,7 +319,7 @@ class LeaseMachineTest {
         return OneMember.serving("a", LEASED, A1).stored(n -> new GroupEvent.Leased(n, A1, NOON));
     }
 
-    /** A heartbeat from b that confirms the one a sent at {@code millis}. */
+    /** A heartbeat from b that confirms the heartbeat that appliance a sent at {@code millis}. */
     private static Beat heardAt(long millis) {
         return new Beat(
                 "b",

@@ -158,7 +158,7 @@ public class LivenessMachineTest {
                 .isEmpty();
     }
 
-    /** Otherwise the witness's confirmation would resume the group without that peer's writes. */
+    /** The witness's confirmation must not resume the group, because appliance a lacks the writes that b made alone. */
     @Test
     void blocksConfirmationWhilePeerHasStandaloneWrites() {
         for (Sync sync : List.of(Sync.SOLO, Sync.LOST)) {
@@ -436,7 +436,7 @@ public class LivenessMachineTest {
         assertThat(b.effects()).containsExactly(new MemberEffect.ExpectHeartbeat("a", 1_300));
     }
 
-    /** If a is partitioned from b only, it keeps serving, and b misses those writes. */
+    /** If appliance a is cut off only from b, it keeps serving, and b's replica misses the new writes. */
     @Test
     void clearsDeathOnlyWhenRelayedHeartbeatsKeepAdvancing() {
         OneMember b = OneMember.of("b", THREE, A1).at(1_000).hears(Sample.serving("a", A1));
@@ -448,7 +448,7 @@ public class LivenessMachineTest {
         assertThat(b.at(5_000).hears(Sample.tells("a:3")).state.deaths()).isEmpty();
     }
 
-    /** c was paused when a failed, and relays a's old heartbeats afterwards. */
+    /** Appliance c was paused when a failed. When c continues, it relays old heartbeats from a. */
     @Test
     void ignoresRelayedHeartbeatsAlreadyReceivedDirectly() {
         Beat last = new Beat("a", "files", "x", 3, A1, true, false, List.of(), List.of(), "a:20", Map.of(), false);

@@ -70,7 +70,7 @@ class ReplicaVoteTest {
         return a.effects(MemberEffect.ReleaseWrites.class);
     }
 
-    /** The witness's answer to b, long after it last heard a. */
+    /** The witness's answer to a proposal from b, long after the witness last heard from appliance a. */
     private GroupMessage.Acknowledge vote(Optional<Basis> basis) {
         String mark = w.at(60_000).on(new Input.Tick()).beat("b").mark();
         w.hears(new Propose("b", "files", B2, GROUP.version(), mark, basis));
