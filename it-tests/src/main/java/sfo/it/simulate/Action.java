@@ -29,7 +29,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         /** Erases the journal and cuts the power. */
         LOSE_JOURNAL,
         KILL_AGENT,
-        /** Stops the agent in order. */
+        /** Stops the agent gracefully. */
         STOP_AGENT,
         /** Stops the agent as a system shutdown does, and then cuts the power. */
         SHUT_DOWN,
@@ -54,8 +54,8 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         /** The backing disks of the appliance's replicas fail for a while. */
         REPLICAS_FAIL,
         /**
-         * The appliance loses power when it next opens an address, before its journal records that. One time in three,
-         * only the agent dies.
+         * The appliance loses power when it next brings up a failover address, before the journal records the step. One
+         * time in three, only the agent dies.
          */
         DIES_AS_IT_OPENS,
         /** Steps fail for a while, with a probability of {@code number} / 200. */
@@ -118,7 +118,10 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
             Kind.GROW,
             Kind.REPLICA);
 
-    /** Commands that rely on the operator's judgement, and can therefore excuse a violation. */
+    /**
+     * Commands that rely on the operator's judgement. If the operator is wrong, a resulting invariant violation is
+     * excused.
+     */
     static final Set<Kind> JUDGEMENT_CALLS = Set.of(
             Kind.FAILOVER,
             Kind.FAILOVER_ACCEPT_LOSS,
@@ -196,8 +199,8 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
     }
 
     /**
-     * Prepends a partition in two stages. Half of the members lose the active appliance early, and one of them fails
-     * over while the rest are still renewing its lease.
+     * Prepends a partition in two stages. Half of the members lose contact with the active appliance early, and one of
+     * them fails over while the rest are still renewing its lease.
      */
     static List<Action> afterStagedPartition(Random random, List<Action> schedule, int members) {
         List<Action> all = new ArrayList<>();
@@ -212,8 +215,8 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
     }
 
     /**
-     * Prepends a partition between the active appliance and one member, which fails over after the active appliance
-     * later dies.
+     * Prepends a partition between the active appliance and one member. The active appliance then dies, and that member
+     * runs a failover.
      */
     static List<Action> afterACut(Random random, List<Action> schedule) {
         long dies = 2_000L + random.nextInt(25_000);
@@ -375,7 +378,9 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         return List.copyOf(all);
     }
 
-    /** Adds changes of the failover interface. A fault strikes two of three, and a failover may follow. */
+    /**
+     * Adds changes of the failover interface. A fault interrupts two thirds of the changes, and a failover may follow.
+     */
     static List<Action> withInterfaceChanges(Random random, List<Action> schedule, int members) {
         List<Kind> faults = List.of(
                 Kind.CUT_APART, Kind.KILL_AGENT, Kind.FREEZE, Kind.POWER_CUT, Kind.STEPS_FAIL, Kind.CUT, Kind.ISOLATE);

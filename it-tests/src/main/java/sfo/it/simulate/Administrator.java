@@ -57,7 +57,7 @@ final class Administrator {
         this.world = group.world;
     }
 
-    /** The running appliances that know themselves to be voters. */
+    /** The running appliances that are voters according to their own copy of the definition. */
     List<Participant> voters() {
         return group.participants()
                 .filter(participant -> participant.node.answers()
@@ -75,7 +75,7 @@ final class Administrator {
                 .toList();
     }
 
-    /** The appliance whose clients are answered during the next second. */
+    /** Runs the simulation for one second and returns the appliance that served clients, if any. */
     Optional<Participant> server() {
         long before = world.now();
         pause(1_000);

@@ -20,7 +20,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.model.Health;
 import sfo.protocol.model.ReasonCode;
 
-/** Checks that the command which an appliance's status suggests is not refused in that same state. */
+/** Checks that an appliance would accept the command that its own status suggests. */
 final class Advice {
     private Advice() {}
 
@@ -69,7 +69,8 @@ final class Advice {
         }
         Decision check =
                 trial.apply(new Input.Assessed("trial", new OperatorRequest.Check(), assessed.assessment(), ""));
-        // Tolerate PEER_ALIVE: a lease that expired during the probes counts only for the next failover.
+        // Tolerate PEER_ALIVE. If the lease expires during the probes, this failover is still refused, and only the
+        // next attempt takes the expiry into account.
         if (answers(check).anyMatch(answer -> answer.exit() == ExitCode.DONE)
                 && !(ReasonCode.PEER_ALIVE.isIn(refusal.get().reasons())
                         && LeaseRules.binds(assessed.assessment().orElseThrow().group()))) {

@@ -244,7 +244,8 @@ final class Backups {
     }
 
     /**
-     * Records which of our backups the peer has. If it is newer than any local backup, the local disk has lost data.
+     * Records which of this appliance's backups the peer has. If the peer's copy is newer than every local backup, the
+     * local disk has lost data, so a new backup is created to supersede that copy.
      */
     private void onPeerHas(Node peer, BackupMessage.Copy copy) {
         BackupRef ref = new BackupRef(node.name, copy.epoch(), copy.sequence());
@@ -481,8 +482,9 @@ final class Backups {
     }
 
     /**
-     * I8: a failover must not reject an intact backup that has the group under the known claim. A newer backup may
-     * rightly omit the group if its appliance has lost its journal or has learned of a higher claim.
+     * I8: a failover must not reject an intact backup that contains the group with the known claim. The check is
+     * skipped if the failed appliance lost its journal or learned of a higher claim, because its newer backups may then
+     * omit the group.
      */
     private void checkNone(Participant from, Claim holds, List<String> why) {
         boolean gaveUp = from.claim().outranks(holds) && why.equals(List.of("BACKUP-LACKS-GROUP"));

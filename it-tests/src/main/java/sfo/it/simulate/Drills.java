@@ -57,7 +57,7 @@ final class Drills {
         if (participant.node.answers()
                 && world.rules.againstDrill(known, participant.name).isEmpty()
                 && world.rules.isDrillDue(group.drills().orElseThrow(), last, participant.node.wall())) {
-            // Skip the drill if the member's view of the mirror is stale, as the real adapter would notice.
+            // Skip the drill if the member's view of the mirror is stale. The real adapter would detect the stale view.
             if (known.mirrors().equals(List.of(participant.copy.state(group.name(), Group.VOLUME)))) {
                 require(participant.copy.sync == Sync.REPLICATING, "drills a replica that is " + participant.copy.sync);
                 run(group, known);

@@ -30,7 +30,10 @@ final class GrantedVotes {
         }
     }
 
-    /** Called at the end of a schedule, so that the harm which an invalid claim does is reported first. */
+    /**
+     * Fails if a claim was used without a majority. Called at the end of a schedule, so that any other violation caused
+     * by that claim is reported first.
+     */
     void check() {
         if (!invalid.isEmpty()) {
             throw new World.Violation("majority", String.join("; ", invalid));

@@ -41,7 +41,10 @@ final class Group {
     private int lastRecord;
     /** When a write last succeeded. */
     long servedAt;
-    /** The operator action that currently excuses a split brain or lost writes; empty if there is none. */
+    /**
+     * The operator action that is to blame for a split brain or lost writes; empty if there is none. While it is set,
+     * neither is reported as a violation.
+     */
     private String excuse = "";
 
     private Group(World world, int number, GroupDefinition definition) {
@@ -285,7 +288,7 @@ final class Group {
         }
     }
 
-    /** The operator has confirmed a condition that is not true. */
+    /** Records that the operator confirmed something untrue, which excuses a later split brain or lost write. */
     void excuseMistake(String why) {
         if (excuse.isEmpty()) {
             world.log("-- from here on on the operator's word" + label() + ": " + why);
@@ -300,7 +303,7 @@ final class Group {
         for (Node node : world.nodes) {
             Participant participant = on(node);
             open += participant.isOpen() ? 1 : 0;
-            // Clients cannot write to a volume behind an expired lease.
+            // Clients cannot write to the volume once the appliance's lease has expired.
             writable += node.power && participant.isMounted() && participant.passes() && mirror.keepsWrites(participant)
                     ? 1
                     : 0;
@@ -375,8 +378,8 @@ final class Group {
     }
 
     /**
-     * I7: an appliance must not open under a claim that a quorum knows to be superseded. For a failover, only a strict
-     * majority counts, because the failed appliance cannot be asked.
+     * I7: an appliance must not bring up the interface if a quorum of voters knows a higher claim by another appliance.
+     * For a failover, only a strict majority counts, because the failed appliance cannot be asked.
      */
     private void checkClaimIsCurrent(Participant participant) {
         List<String> better = voters().filter(voter -> voter.claim().outranks(participant.claim())

@@ -10,12 +10,15 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.MirrorState.Sync;
 
 /**
- * The last part of a schedule in which some appliances stay off. Following the advice of the status must restore
- * service, and no suggested command may be refused. The other appliances then return, and no override excuses a
- * violation.
+ * The last part of a schedule, during which some appliances stay off. The commands that the status suggests must all be
+ * accepted and must restore service. The appliances that were off then return, and the invariants must hold even if an
+ * override was used.
  */
 final class GuidedRecovery {
-    /** The time to settle, in milliseconds. It exceeds a permit, a lease and the slowest step. */
+    /**
+     * The time to settle, in milliseconds. It is long enough for a handover permit or a lease to expire, and for the
+     * slowest step to finish.
+     */
     static final long SETTLE = 60_000;
 
     private static final int MOST_COMMANDS = 15;

@@ -133,8 +133,8 @@ final class Host {
                 }
                 long later = half ? 400 : 0;
                 if (half && step.resource() instanceof Resource.OpenInterface) {
-                    // Like StepRunner, wait for the command and then inspect the resource, so a failed step has not
-                    // opened the address.
+                    // Like StepRunner, wait for the command to end and then inspect the resource. This ensures that a
+                    // step that brought up the address is not reported as failed.
                     later = Math.max(
                             later, busyUntil.getOrDefault(step.resource().title(), 0L) - world.now());
                 }
@@ -195,13 +195,13 @@ final class Host {
         });
     }
 
-    /** Takes a resource away while the group is served. */
+    /** Removes a resource while the group is served. */
     String remove(Step step) {
         participant.gated &= !(step.resource() instanceof Resource.IsolationLease);
         return undo(step, Facts.NOTHING);
     }
 
-    /** Applies a step of the served plan again, unless the saga has turned back meanwhile. */
+    /** Applies a step of the served plan again. Fails if the saga has started to roll back in the meantime. */
     void repair(String id, Step step, BooleanSupplier turnedBack, Done done) {
         start(
                 step,
@@ -309,7 +309,7 @@ final class Host {
         }
         SagaState.Mark mark = stored.opened().isEmpty() ? SagaState.Mark.WAITING : stored.mark(step);
         boolean intended = !inverse || mark != SagaState.Mark.INTENDED;
-        // Accept any state from the intent on, because a command may finish after later events have been stored.
+        // Accept any step state after WAITING, because a command may finish after later events have been stored.
         if (mark == SagaState.Mark.WAITING || stored.before().isEmpty() || !intended) {
             throw new World.Violation(
                     "I3", participant.name + " acts on " + step.id() + " before its intent is stored");
@@ -431,7 +431,7 @@ final class Host {
         return "";
     }
 
-    /** I6: the address must close before the resources behind it stop. */
+    /** I6: the failover address must be down before the group's servers and volumes stop. */
     private void checkClosed(Step step) {
         if (step.phase() != Phase.OPEN && step.phase() != Phase.SERVICES && participant.isOpen()) {
             throw new World.Violation(

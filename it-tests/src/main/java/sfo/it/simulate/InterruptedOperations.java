@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Random;
 import sfo.it.simulate.Action.Kind;
 
-/** Schedules of three appliances whose first fault strikes during an operation, which other schedules seldom achieve. */
+/**
+ * Three-appliance schedules in which the first fault occurs during an operation. That is rare in the other schedules.
+ */
 final class InterruptedOperations {
     private static final int APPLIANCES = 3;
 

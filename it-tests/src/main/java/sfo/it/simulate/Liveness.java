@@ -9,12 +9,13 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState.Sync;
 
 /**
- * The last part of a schedule with health faults: injects one into a settled group, which must be served again in time.
+ * The last part of a schedule with health faults. Injects a health fault into a settled group and checks that service
+ * returns within the time limit.
  */
 final class Liveness {
     /**
-     * The time limit for recovery, in milliseconds. Three steps may each take half a minute here, as the import of a
-     * large pool does.
+     * The time limit for recovery, in milliseconds. It allows for three slow steps of half a minute each, such as the
+     * import of a large pool.
      */
     private static final long BOUND = 150_000;
 

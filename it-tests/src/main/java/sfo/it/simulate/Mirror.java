@@ -18,7 +18,10 @@ final class Mirror {
     private static final long TICK = 250;
     private static final long VOTE_TIMEOUT = 10_000;
 
-    /** A real primary continues standalone up to 400 ms before its timeout, or up to 500 ms after it. */
+    /**
+     * The shortest time that writes stall after the link is lost. A real primary goes standalone between 400 ms before
+     * and 500 ms after its timeout.
+     */
     private static final int SHORTEST_STALL = (int) Timings.PRIMARY_TIMEOUT.toMillis() - 400;
 
     private static final int STALL_SPREAD = 900;
@@ -70,7 +73,10 @@ final class Mirror {
                 : known.standbyOf(participant.name).map(group::on).orElse(participant);
     }
 
-    /** Whether the active appliance mirrors to its standby, or needs an operator before it can. */
+    /**
+     * Whether the active appliance is mirroring to its standby. Also true if mirroring cannot start until an operator
+     * acts.
+     */
     boolean isRedundant(Participant active) {
         GroupDefinition known = active.definition().orElseThrow();
         Optional<Participant> standby = known.standbyOf(active.name).map(group::on);
@@ -302,8 +308,8 @@ final class Mirror {
     }
 
     /**
-     * Whether a write to this primary could persist. False while writes are held because the link is lost, and once the
-     * copy is in state LOST and its interface is closed.
+     * Whether a write to this primary could persist. False while writes are held after a link loss. Also false if the
+     * copy is LOST and the interface is down.
      */
     boolean keepsWrites(Participant primary) {
         VolumeCopy copy = primary.copy;
@@ -374,8 +380,8 @@ final class Mirror {
     /** Stops a primary. A clean stop while replicating leaves both replicas identical. */
     void demote(Participant participant, java.util.Map<String, String> before) {
         VolumeCopy copy = participant.copy;
-        // Also demote a copy that was promoted but lost power before any write. The real mirror's record keeps the
-        // state from before the promotion across a power cut.
+        // Also demote a copy that was promoted but lost power before any write. A real mirror can do this too, because
+        // its record of the state before the promotion survives a power cut.
         boolean unused =
                 copy.role == Role.IDLE && copy.sync == Sync.SOLO && !copy.written && !before.containsKey("served");
         if (copy.role != Role.PRIMARY && !unused) {
@@ -410,8 +416,8 @@ final class Mirror {
     }
 
     /**
-     * Makes the giver a secondary for the owner of {@code offer}. The mirror must have stopped cleanly, so that both
-     * replicas are identical.
+     * Makes the source of a handover the secondary of the owner of {@code offer}. The mirror must have stopped cleanly,
+     * so that both replicas are identical.
      */
     String offer(Participant giver, Claim offer) {
         boolean equal = giver.copy.sync == Sync.CLEAN || giver.copy.claim.equals(offer);
@@ -424,7 +430,7 @@ final class Mirror {
         return "";
     }
 
-    /** Connects the receiver of a handover to the giver, without a resync. */
+    /** Connects the receiver of a handover to the source, without a resync. */
     String connect(Participant receiver, Claim claim) {
         Participant giver = other(receiver);
         if (!giver.node.power

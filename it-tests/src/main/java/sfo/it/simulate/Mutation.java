@@ -245,7 +245,7 @@ enum Mutation {
             return new Decision(d.memory(), events, d.effects());
         }
     }),
-    /** Assumes that no client wrote during a failover that crashed as its address opened. */
+    /** Assumes that no client wrote if a failover crashed while it was bringing up the address. */
     FORGET_THAT_IT_MAY_HAVE_BEEN_OPEN(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
@@ -412,10 +412,7 @@ enum Mutation {
             return new Decision(d.memory(), events, d.effects());
         }
     }),
-    /**
-     * Votes for a claim merely because it already knows of that claim, even if it confirmed a lease that may still be
-     * running.
-     */
+    /** Votes for any claim that it already knows, even while a lease that it confirmed may still be running. */
     VOTE_FOR_WHAT_IS_HEARD_OF(new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
@@ -492,7 +489,7 @@ enum Mutation {
             return super.choose(appliance, group, oldest.isEmpty() ? kept : oldest, now, oldAfter);
         }
     }),
-    /** Omits a group from its config backups while it owns the group but does not serve it. */
+    /** Omits a group from the config backups while the appliance holds the group's claim but is not serving it. */
     BACK_UP_ONLY_WHAT_IS_SERVED(new Rules() {
         @Override
         Optional<GroupDefinition> held(GroupState state, Member me) {
@@ -676,7 +673,7 @@ enum Mutation {
             return super.member(me, state, forgetful, now, input);
         }
     }),
-    /** Takes a group back from a silent receiver without considering what it wrote alone. */
+    /** Takes a group back from the silent receiver of a handover, ignoring writes that only the receiver may have. */
     TAKE_BACK_DESPITE_A_LOST_MIRROR(World.FIRST_INTERRUPTED + World.WITH_TIMING_RULE, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
@@ -735,7 +732,7 @@ enum Mutation {
             return super.replication(self, group, memory, skipped);
         }
     }),
-    /** Never asks again for a replica that did not open. */
+    /** Never retries the request to open a replica after that request has failed. */
     OPEN_THE_REPLICA_ONLY_ONCE(World.FIRST_WITH_SPARES, new Rules() {
         @Override
         ReplicationMachine.Result replication(String self, String group, ReplicationMemory memory, MirrorInput input) {
@@ -758,7 +755,7 @@ enum Mutation {
     KEEP_THE_LEASE_AFTER_AN_OVERRIDE(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.keepingTheLeaseAfterAnOverride()),
     /** Passes a check although a failover would find no majority. */
     CHECK_WITHOUT_THE_VOTERS(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.checkingWithoutTheVoters()),
-    /** Moves a group to a member whose lease no majority can renew. */
+    /** Moves a group although too few voters respond to renew the receiver's lease. */
     MOVE_WITHOUT_A_MAJORITY(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.handingOverWithoutAMajority()),
     /** Cedes a group to a standby that lacks writes. */
     CEDE_WITHOUT_PROOF(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.cedingWithoutProof()),
@@ -768,7 +765,7 @@ enum Mutation {
     @SuppressWarnings("ImmutableEnumChecker") // The rules have no state.
     final Rules rules;
 
-    /** The first seed of the schedules in which the broken decision is made. */
+    /** The first seed whose schedule can exercise the defect. */
     final long firstSeed;
 
     Mutation(Rules rules) {
@@ -780,7 +777,7 @@ enum Mutation {
         this.rules = rules;
     }
 
-    /** Plans in which the chosen steps do not wait for the steps whose ID starts with {@code prefix}. */
+    /** Returns rules that remove the chosen steps' dependencies on steps whose ID starts with {@code prefix}. */
     private static Rules notWaiting(Predicate<Step> chosen, String prefix) {
         return new Rules() {
             @Override

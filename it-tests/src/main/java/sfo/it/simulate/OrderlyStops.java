@@ -11,7 +11,10 @@ final class OrderlyStops {
     /** How long a stopping agent waits for its peers, in milliseconds. */
     static final long LIMIT = 5_000;
 
-    /** The length of the schedule's first part, in which the group is healthy when an agent stops. */
+    /**
+     * The length in milliseconds of an added first part of the schedule, in which agents stop while the group is still
+     * healthy.
+     */
     private static final int PRELUDE = 90_000;
 
     private OrderlyStops() {}

@@ -60,7 +60,10 @@ import sfo.protocol.peer.GroupMessage.Beat;
 
 /** One appliance's journal, agent state and host state for one group. The appliance need not be a member. */
 final class Participant {
-    /** The longest gap in steady contact, in milliseconds. Shorter than the silence timeout. */
+    /**
+     * The longest gap between a peer's messages that still counts as steady contact, in milliseconds. It is shorter
+     * than the silence timeout.
+     */
     private static final long MAX_GAP = 2_500;
 
     /** How long contact must last to count as steady, in milliseconds. Longer than a vote or a relayed report takes. */
@@ -69,7 +72,7 @@ final class Participant {
     /** The round-trip time of a hello, in milliseconds. */
     private static final long HELLO_DELAY = 300;
 
-    /** The times of the first and the last message in a peer's current run without a gap. */
+    /** The times of the first and the latest message in the current period of unbroken contact with a peer. */
     private record Heard(long since, long last) {}
 
     final Group group;
@@ -112,7 +115,8 @@ final class Participant {
     private Claim lossAcceptedUnder = Claim.NONE;
     private boolean takesOver;
     /**
-     * Set when an automatic failover is rolled back here, to the timestamp of the auto-failover setting then in force.
+     * The timestamp of the auto-failover setting that was in force when an automatic failover was rolled back on this
+     * appliance; empty if none was.
      */
     private Optional<Instant> failedUnder = Optional.empty();
     /** Whether the lease filter is installed. It passes frames until {@link #passUntil}. */
@@ -157,7 +161,8 @@ final class Participant {
     }
 
     /**
-     * Whether frames pass: there is no lease, or it has not expired. The kernel enforces this even without an agent.
+     * Whether the lease filter lets traffic through: true if there is no lease or it has not expired. The kernel
+     * enforces this even without an agent.
      */
     boolean passes() {
         return !gated || world.now() < passUntil;
@@ -167,7 +172,10 @@ final class Participant {
         return sagas.values().stream().anyMatch(Saga::isAdjusting);
     }
 
-    /** Whether the appliance is a member, even with a lost journal, or a voter according to its own definition. */
+    /**
+     * Whether the appliance votes. True for every member, even after a journal loss, and for any other appliance whose
+     * own definition lists it as a voter.
+     */
     boolean isVoter() {
         return group.isMember(this)
                 || definition().filter(d -> d.hasVoter(name)).isPresent();
@@ -219,7 +227,7 @@ final class Participant {
                         .isEmpty();
     }
 
-    /** Whether a failover has accepted the proof and only waits for the lease. */
+    /** Whether a failover has passed its liveness check and is waiting only for the previous lease to expire. */
     boolean awaitsLease() {
         return node.hasAgent()
                 && memory.operation()
@@ -242,7 +250,10 @@ final class Participant {
         return LivenessRules.withTold(List.of(), told, lastSign(appliance), node.nanos());
     }
 
-    /** Whether {@code other} has been heard without a gap for long enough that every pending decision reflects it. */
+    /**
+     * Whether this appliance has had unbroken contact with {@code other} for so long that no pending decision predates
+     * the contact.
+     */
     boolean hearsSteadily(Participant other) {
         Heard heard = hears.get(other.name);
         return node.answers()
@@ -258,8 +269,8 @@ final class Participant {
     }
 
     /**
-     * Whether all voters share this claim and definition, and this appliance is idle and serves only if it owns the
-     * claim.
+     * Whether this appliance has settled. All voters must share its claim and definition, and it must be idle. It may
+     * be serving only if it owns the claim.
      */
     boolean agrees() {
         return group.participants()
@@ -302,7 +313,7 @@ final class Participant {
                 && memory.liveness().heartbeats().values().stream()
                         .anyMatch(beat ->
                                 !GroupRules.hasNothingAlone(state.definition().orElseThrow(), beat));
-        // The volume has recorded a claim that the lost journal no longer has.
+        // The resume fails because the volume records a claim that was lost with the journal.
         boolean lostJournal = standing() == Standing.UNCONFIRMED
                 && state.abstained().isPresent()
                 && !memory.resume().lastFailure().isEmpty();
@@ -641,7 +652,10 @@ final class Participant {
         }
     }
 
-    /** A device is sometimes slow, and sometimes fails. An administrator switches the appliance on again later. */
+    /**
+     * Simulates a fence device, which is sometimes slow and sometimes fails. The fenced appliance is powered on again
+     * later, as if by an administrator.
+     */
     private void fence(MemberEffect.Fence a) {
         node.later(world.mishap(0.2) ? world.randomInt(15_000) : 100 + world.randomInt(1_500), () -> {
             boolean off = !world.mishap(0.1);
@@ -851,7 +865,7 @@ final class Participant {
         }
     }
 
-    /** Whether {@code prober} would find this appliance on the addresses that it knows. */
+    /** Whether this appliance answers on an address in {@code prober}'s copy of the definition. */
     boolean isOpenFor(Participant prober) {
         return isOpen()
                 && prober.definition()

@@ -10,14 +10,15 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.GroupDefinition;
 
 /**
- * Runs commands on a served group while no new fault occurs. What a check or dry run predicts must happen, a command that
- * exits with 0 must have had its effect, and no planned operation may leave the clients without service.
+ * Runs commands on a served group without injecting new faults. Checks that predictions by checks and dry runs come
+ * true, that a command that exits with 0 has had its effect, and that no planned operation leaves clients without
+ * service.
  */
 final class Predictions {
     private static final int COMMANDS = 4;
     /**
-     * How long service is watched after a command. It exceeds a permit plus a lease, after which a receiver without a
-     * majority would stop.
+     * How long service is watched after a command, in milliseconds. It is long enough for a handover permit and then a
+     * lease to expire. By then, a receiver without a majority would have stopped serving.
      */
     private static final long WATCH = 30_000;
 

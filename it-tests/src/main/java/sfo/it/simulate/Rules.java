@@ -80,7 +80,7 @@ class Rules {
         return until.isEmpty() || nanos - until.getAsLong() < 0;
     }
 
-    /** Whether a host refuses to promote a replica under a claim lower than one that it has seen, or in mid-resync. */
+    /** Whether a host refuses to promote a replica that is resyncing or that has recorded a higher claim. */
     boolean volumesGuarded() {
         return true;
     }

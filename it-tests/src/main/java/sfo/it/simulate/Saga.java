@@ -191,7 +191,10 @@ final class Saga {
         });
     }
 
-    /** Reports the resources that the rollback cannot remove. The simulated operator then removes them. */
+    /**
+     * Rolls back a failed change and reports any added resource that cannot be removed. The simulated operator then
+     * removes that resource.
+     */
     private void adjustedBack(Plan from, Plan to, String why) {
         List<Step> added = Adjustment.between(from, to).revert();
         apply(
@@ -205,7 +208,10 @@ final class Saga {
                 }));
     }
 
-    /** Simulates the agent's periodic probe for the interface only: repairs it, and then reports the state. */
+    /**
+     * Simulates the agent's periodic probe, which here covers only the failover interface. Repairs the interface and
+     * reports the saga's state.
+     */
     void probe() {
         if (repairing
                 || state.ended().isEmpty()

@@ -85,7 +85,7 @@ public final class Simulate implements Callable<Integer> {
                     + "; again: it-tests/bin/simulate --seeds 1 --seed "
                     + failed.get().seed()
                     + defect.map(mutation -> " --break " + mutation).orElse("");
-            // Printed first as well, because minimising takes a while and its output is long.
+            // Print the summary both before and after minimising, which takes a while and produces long output.
             System.out.println(summary);
             print(Simulation.shrink(rules, failed.get()));
             System.out.println(summary);

@@ -107,8 +107,8 @@ final class SimulatedAssessor {
         prove(from, dossier -> {
             if (a.request() instanceof OperatorRequest.Failover f
                     && !f.request().dryRun()) {
-                // An override excuses violations if the failed appliance still has power, or if there are three or more
-                // voters, because a third appliance may then make a competing claim.
+                // An override excuses violations if a competing claim is possible: the failed appliance still has
+                // power, or the group has a third voter.
                 if (f.request().override().isPresent() && (participant.group.size() > 2 || from.node.power)) {
                     participant.group.excuse("override on " + participant.name);
                 } else if (apart && !LeaseRules.binds(a.known())) {

@@ -40,7 +40,7 @@ final class Simulation {
      * How a run ended.
      *
      * @param excused whether an operator's action suspended the checks for split brain and lost writes
-     * @param waits why it ended with a group that waits for an operator's decision, if it did
+     * @param waits why a group was waiting for an operator at the end of the run; empty if none was
      * @param violation empty if everything held
      */
     record Result(
@@ -84,7 +84,8 @@ final class Simulation {
                         schedule.actions(),
                         World.appliances(base, schedule.members()),
                         World.isAutomatic(base));
-        // With an administrator, cut the schedule at a random point, where the administrator takes over.
+        // If this seed has a simulated administrator, end the schedule at a random action. The administrator takes over
+        // from there.
         int played = !World.hasAdministrator(seed)
                 ? actions.size()
                 : 1 + new SplittableRandom(~seed).nextInt(actions.size());

@@ -35,7 +35,7 @@ final class VolumeCopy {
     /** Whether the backing disk fails all I/O. Its data survives the failure. */
     boolean broken;
 
-    /** Whether the agent saw this copy stop as a primary while its replica had every acknowledged write. */
+    /** Whether the agent knows that the peer had every acknowledged write when this copy stopped being the primary. */
     boolean peerComplete;
 
     /** When the link was last seen alive, by the local wall clock. */
@@ -47,13 +47,13 @@ final class VolumeCopy {
     /** The claim under which the receiver of a handover may connect to this replica. */
     Claim offered = Claim.NONE;
 
-    /** Whether new links hold writes until they are released. Survives a power cut. */
+    /** Whether new links are created with a write hold. This setting survives a power cut. */
     boolean armed;
 
     /** Whether the last link was created with a write hold that has not been released yet. */
     boolean held;
 
-    /** Whether the primary has noticed the loss of a held link. */
+    /** Whether the primary has noticed the loss of a link that has a write hold. */
     boolean lost;
 
     /** The number of tasks that wait for the write hold to be released. */

@@ -21,7 +21,7 @@ import sfo.protocol.peer.GroupMessage.Propose;
 final class VoteDefects {
     private VoteDefects() {}
 
-    /** The owner acts on its replica record before a majority has stored it. */
+    /** Makes the active appliance act on its record of the replica's state before a majority has stored that record. */
     static Rules releasingEarly() {
         return new Rules() {
             @Override
@@ -31,7 +31,7 @@ final class VoteDefects {
         };
     }
 
-    /** The owner sees a synchronous mirror as soon as the standby responds. */
+    /** Makes the active appliance treat the mirror as synchronous as soon as the standby responds. */
     static Rules clearingEarly() {
         return new Rules() {
             @Override
@@ -60,7 +60,10 @@ final class VoteDefects {
                 .toList();
     }
 
-    /** Voters grant a proposal with this basis whatever they have stored, and pass no record on. */
+    /**
+     * Makes voters ignore their records of outdated replicas when they vote on a proposal with this basis. Voters also
+     * stop passing those records on.
+     */
     static Rules ignoringRecords(Propose.Basis basis) {
         return new Rules() {
             @Override

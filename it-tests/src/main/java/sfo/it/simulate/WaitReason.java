@@ -4,7 +4,7 @@ package sfo.it.simulate;
 enum WaitReason {
     /** A step could be neither completed nor reverted. */
     FAILED_ROLLBACK,
-    /** A volume has recorded a claim that a lost journal no longer has. */
+    /** A volume records a claim that the agent no longer knows, because its journal was lost. */
     LOST_JOURNAL,
     /** A peer has writes that the owner of the claim lacks. */
     SPLIT_BRAIN,

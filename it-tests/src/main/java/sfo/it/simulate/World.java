@@ -29,7 +29,10 @@ final class World {
     static final long FIRST_WITH_ADMINISTRATOR = 8_000_000_000L;
     static final long FIRST_WITH_ORDERLY_STOPS = 9_000_000_000L;
     static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
-    /** In each block of 500 automatic schedules, agents start without the replica vote from this index on. */
+    /**
+     * Automatic schedules come in blocks of 500 seeds. From this index in each block, agents start without the replica
+     * vote.
+     */
     static final long WITH_TIMING_RULE = 400;
 
     static final long FIRST_WITH_UNITS_AND_DRILLS = FIRST_WITH_SPARES + WITH_UNITS_AND_DRILLS;
@@ -89,7 +92,7 @@ final class World {
     final boolean backups;
     /** Every config backup exactly as its appliance created it. */
     final Set<ConfigBackup> authenticBackups = new HashSet<>();
-    /** Caches verified backups, as {@link #headers} caches parsed headers. */
+    /** A cache of verified backups. {@link #headers} is a similar cache of parsed headers. */
     final Map<ConfigBackup, Backups.Loaded> verifiedBackups = new HashMap<>();
 
     final Map<String, BackupHeader> headers = new HashMap<>();
@@ -105,7 +108,7 @@ final class World {
     private long now;
     private long order;
     long steps;
-    /** Whether the faults have ended and an {@link Administrator} is at work. Messages and steps are then prompt. */
+    /** Whether the faults have ended and an {@link Administrator} is at work. Random delays and losses then stop. */
     boolean attended;
 
     int automaticFailovers;
@@ -116,7 +119,7 @@ final class World {
     int recoveries;
     /** Whether an operator's action has excused a check in any group. */
     boolean excused;
-    /** Why a group waits for an operator in the end, if one does. */
+    /** Why a group was waiting for an operator at the end of the run; empty if none was. */
     Optional<WaitReason> waits = Optional.empty();
 
     World(Rules rules, long seed, int members) {
@@ -141,7 +144,10 @@ final class World {
         return seed >= FIRST_WITH_ADMINISTRATOR && seed < FIRST_WITH_ORDERLY_STOPS;
     }
 
-    /** The seed below {@link #FIRST_WITH_DELAYED_VOTES} whose appliances and groups this seed uses. */
+    /**
+     * Maps a seed to the base seed that determines its appliances and groups. Base seeds are below
+     * {@link #FIRST_WITH_DELAYED_VOTES}.
+     */
     static long baseOf(long seed) {
         if (seed >= FIRST_WITH_ADMINISTRATOR) {
             long ranges = FIRST_WITH_DELAYED_VOTES / FIRST_WITH_MOVES;
@@ -160,7 +166,7 @@ final class World {
         return seed >= FIRST_AUTOMATIC ? seed % 2 == 0 : Math.floorMod(seed, 10) == 4 || Math.floorMod(seed, 10) == 8;
     }
 
-    /** True for schedules with several groups, and for a further one schedule in twenty. */
+    /** Config backups are simulated in every schedule with several groups, and in another 5% of all schedules. */
     static boolean hasBackups(long seed) {
         return Group.count(seed) > 1 || Math.floorMod(seed / 10, 20) == 6;
     }
@@ -193,7 +199,10 @@ final class World {
         return Math.floorMod(seed, 100) == 54;
     }
 
-    /** Seeds from {@link #FIRST_WITH_MOVES} on add planned actions, so that the schedules of lower seeds stay as they are. */
+    /**
+     * Only seeds of at least {@link #FIRST_WITH_MOVES} have planned actions. This keeps the schedules of lower seeds
+     * unchanged.
+     */
     static boolean hasMoves(long seed) {
         return seed >= FIRST_WITH_MOVES;
     }
@@ -246,7 +255,7 @@ final class World {
         return random.nextDouble() < probability;
     }
 
-    /** Whether a delay or loss with this probability occurs. */
+    /** Decides at random whether a delay or loss occurs. Always false while the administrator is at work. */
     boolean mishap(double probability) {
         return !attended && chance(probability);
     }
