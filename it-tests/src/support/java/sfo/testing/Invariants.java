@@ -7,7 +7,7 @@ import java.util.concurrent.Callable;
 
 /**
  * Assertions over a period of time. They throw assertion errors instead of timeouts, because CI retries a test that
- * times out.
+ * times out, and a retry could hide the violation.
  */
 public final class Invariants {
     private Invariants() {}

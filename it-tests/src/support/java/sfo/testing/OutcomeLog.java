@@ -18,9 +18,9 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 
 /**
- * Appends the tier, outcome, name and detail of each test, separated by tabs, to the file named by {@code sfo.outcomes}.
- * The detail is the reason for a skip, or the value of {@code sfo.only} that repeats a test that timed out.
- * {@code it-tests/bin/test-summary} evaluates the files of all modules.
+ * Appends the tier, outcome, name and detail of each test, separated by tabs, to the file named by
+ * {@code sfo.outcomes}. For a skipped test, the detail is the reason. For a timeout, it is the {@code sfo.only} value
+ * that reruns the test. {@code it-tests/bin/test-summary} evaluates the files of all modules.
  */
 public final class OutcomeLog implements TestExecutionListener {
     private final Map<String, Tier> tiers = new ConcurrentHashMap<>();
@@ -61,8 +61,8 @@ public final class OutcomeLog implements TestExecutionListener {
     }
 
     /**
-     * Whether the test only timed out. A failed assertion from a check after the test, which is attached as a
-     * suppressed exception, makes it a real failure.
+     * Whether a timeout was the test's only failure. False if a check after the test also failed an assertion, which
+     * appears as a suppressed exception.
      */
     static boolean isOnlyTimeout(Throwable failure) {
         boolean timedOut = Stream.iterate(failure, Objects::nonNull, Throwable::getCause)

@@ -11,9 +11,9 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * Reserves ports for servers that must be told their port before they start.
  *
- * <p>A port obtained by binding to port 0 and closing the socket can be taken by any connection in the meantime. These
- * ports are below Linux's ephemeral range. For each, another port stays bound until the JVM exits,
- * which keeps other test processes from choosing it.
+ * <p>A port obtained by binding to port 0 and closing the socket can be taken by any connection in the meantime. This
+ * class therefore picks ports below Linux's ephemeral range. Each reserved port has a companion port that stays bound
+ * until the JVM exits, and acts as a lock against other test processes.
  */
 public final class Ports {
     private static final int FIRST = 21_000;

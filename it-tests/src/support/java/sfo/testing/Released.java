@@ -14,7 +14,10 @@ public enum Released {
         this.commit = commit;
     }
 
-    /** A file that {@code it-tests/bin/pin-release} recorded, as seen from a module's directory. */
+    /**
+     * The path of a file that {@code it-tests/bin/pin-release} recorded. The working directory must be a module's
+     * directory.
+     */
     public Path fixture(String name) {
         return Path.of("../it-tests/releases", commit, name).toAbsolutePath();
     }

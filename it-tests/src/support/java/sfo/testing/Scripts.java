@@ -10,7 +10,7 @@ public final class Scripts {
     private Scripts() {}
 
     /**
-     * A child process writes the file. If this JVM opened it, a process that another test starts at that moment would
+     * Writes the script through a child process. If this JVM opened the file, a process forked by another test could
      * inherit the descriptor, and running the script would fail with "Text file busy".
      */
     public static Path write(Path file, String text) throws IOException {

@@ -22,10 +22,11 @@ import java.util.function.UnaryOperator;
 import sfo.testing.NbdConnection.Request;
 
 /**
- * A disk that forgets unflushed writes in a power cut, and can fail, hang or flush slowly. A thread of this JVM serves one
- * request at a time, and nbdfuse presents the disk as a file. Needs root.
+ * A disk that forgets unflushed writes in a power cut, and can fail, hang or flush slowly. A thread of this JVM serves
+ * one request at a time, and nbdfuse presents the disk as a file. Needs root.
  *
- * <p>A {@code host} turns a command line into one that runs in the namespaces where the disk is wanted.
+ * <p>The {@code host} arguments are functions that wrap a command so that it runs in the namespaces of the host that
+ * uses the disk.
  */
 public final class SimulatedDisk implements AutoCloseable {
     /** One revolution at 7,200 rpm. */
@@ -37,7 +38,10 @@ public final class SimulatedDisk implements AutoCloseable {
             echo $! >pids
             until [ -s file ]; do kill -0 $! || { cat log; exit 1; }; sleep 0.02; done
             """;
-    /** The kernel detaches the device when its last user has gone, so it cannot outlive the host. */
+    /**
+     * Creates a loop device, holds it open and requests its detachment. The kernel detaches the device when the last
+     * process closes it, so it cannot outlive the host.
+     */
     private static final String LOOP = """
             device=$(losetup --find --show "$PWD/file")
             exec 9<$device
@@ -82,7 +86,7 @@ public final class SimulatedDisk implements AutoCloseable {
         return directory.resolve("platter");
     }
 
-    /** The disk, as the host that it is attached to sees it. */
+    /** The file through which the attached host accesses the disk. */
     public Path file() {
         return directory.resolve("file");
     }
@@ -142,7 +146,7 @@ public final class SimulatedDisk implements AutoCloseable {
         return hung;
     }
 
-    /** Ends all faults. The flush time stays. */
+    /** Clears all faults, but keeps the configured flush delay. */
     public synchronized void repair() {
         badRanges.clear();
         hung = false;
@@ -162,12 +166,15 @@ public final class SimulatedDisk implements AutoCloseable {
         return flushes;
     }
 
-    /** Copies what a power cut would leave now. */
+    /** Copies the disk's flushed contents, which are what would survive a power cut now. */
     public synchronized void copyFlushed(Path copy) {
         run(List.of("cp", "--sparse=always", "--remove-destination", platter().toString(), copy.toString()));
     }
 
-    /** Discards unflushed writes, and fails all requests. Call it before killing the disk's users, whose exit flushes it. */
+    /**
+     * Discards unflushed writes, and fails all requests. Call it before killing the processes that use the disk,
+     * because their exit would flush the writes.
+     */
     public void cutPower() {
         stopServer.run();
     }

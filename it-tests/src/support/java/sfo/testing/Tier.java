@@ -11,7 +11,7 @@ enum Tier {
     QUICK,
     HOST,
     LONG,
-    /** Needs a kernel of its own. Only {@code KernelContractsIT} runs these tests. */
+    /** Tests that cannot share the host's kernel and need a VM. Only {@code KernelContractsIT} runs these tests. */
     VM;
 
     /** The JUnit tag, which is also the name used in {@code sfo.tiers}. */

@@ -49,7 +49,8 @@ public final class TierFilter implements PostDiscoveryFilter {
             return tier != Tier.VM;
         }
         List<String> names = List.of(testClass + "#" + method, testClass);
-        // The slice is looked up in every run, so that a long test in no slice is noticed at once.
+        // Look up the slice even when long tests are not selected, so that a long test missing from slices.txt is
+        // noticed at once.
         boolean inSlice = tier != Tier.LONG || isInSlice(names);
         String only = properties.getProperty("sfo.only");
         return inSlice

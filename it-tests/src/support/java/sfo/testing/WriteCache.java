@@ -44,7 +44,7 @@ final class WriteCache implements Closeable {
         writeBackTo(CAPACITY_BLOCKS);
     }
 
-    /** Skips what is zero already, so that the file stays sparse. */
+    /** Zeroes a range. Skips blocks that are already zero, so that the file stays sparse. */
     void zero(long offset, long length) throws IOException {
         for (long done = 0; done < length; done += BLOCK) {
             byte[] zeros = new byte[(int) Math.min(BLOCK, length - done)];

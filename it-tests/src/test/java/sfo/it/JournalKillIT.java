@@ -21,7 +21,7 @@ import sfo.it.harness.JournalWriter;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** However the writing process is killed, the journal stays intact and keeps every acknowledged event. */
+/** Checks that the journal stays intact and keeps every acknowledged event when its writer is killed or loses power. */
 @Tag("I3")
 class JournalKillIT extends Scenario {
     @Test

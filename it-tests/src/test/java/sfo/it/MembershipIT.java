@@ -135,8 +135,8 @@ class MembershipIT extends Scenario {
         restartActors(b);
         awaitMembers(BOTH_UP, b, a);
 
-        // The restart must complete while a is frozen. By itself, Akka would wait until its TCP connections to a time
-        // out.
+        // The restart must complete while appliance a is frozen. By default, Akka would wait for its TCP connections to
+        // the frozen appliance to time out.
         a.freeze();
         awaitMembers("a=unreachable b=up", b);
         restartActors(b);
@@ -198,7 +198,7 @@ class MembershipIT extends Scenario {
         return hello(node).cluster().orElseThrow();
     }
 
-    /** Returns the hello of b, which has joined a. */
+    /** Starts both agents, waits until they form a cluster, and returns b's hello. */
     private Hello startBoth() {
         createAgents("a", "b");
         startAlone(a);

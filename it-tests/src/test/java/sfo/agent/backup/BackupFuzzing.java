@@ -15,7 +15,9 @@ import sfo.protocol.model.GroupDefinition;
 public final class BackupFuzzing {
     private BackupFuzzing() {}
 
-    /** The input is a backup without its last line. The checksums are made to fit, because the fuzzer cannot do that. */
+    /**
+     * Reads a backup that lacks its last line. Computes valid checksums first, because the fuzzer cannot produce them.
+     */
     public static void read(byte[] input) throws BadBackup {
         String body = new String(input, StandardCharsets.UTF_8);
         ConfigBackup backup =

@@ -23,14 +23,17 @@ final class AgentBenchmark {
      */
     private static final Duration WARM_UP = Duration.ofMinutes(14);
 
-    /** How long the idle agent is measured. It includes an inspection of the served resources. */
+    /**
+     * How long the idle agent is measured. This is long enough to include a periodic inspection of the served
+     * resources.
+     */
     private static final Duration IDLE = Duration.ofSeconds(60);
 
     private static final double TICKS_PER_SECOND = 100;
     private static final String CLIENT_FLAGS =
             "-Xint -XX:+UseSerialGC -XX:+UseTransparentHugePages -XX:-UsePerfData -Xshare:auto -Xmx32m";
 
-    /** What an open dashboard and a Prometheus server request, for 20 s. */
+    /** A script that sends the requests of an open dashboard and a Prometheus server for 20 s. */
     private static final String REQUESTS = """
             for round in $(seq 20); do
                 for path in "" metrics api/v1/status api/v1/overview api/v1/history api/v1/backups; do

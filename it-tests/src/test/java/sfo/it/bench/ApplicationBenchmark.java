@@ -22,7 +22,7 @@ import sfo.it.cluster.machine.LeaseModules;
 import sfo.it.cluster.machine.UserModeLinux;
 import sfo.protocol.model.Engine;
 
-/** What programs on kernel clients notice of faults and routine work, with the settings of the manual's production setup. */
+/** Measures how faults and routine operations affect programs on kernel clients. Uses the manual's production setup. */
 final class ApplicationBenchmark {
     private static final int VOLUME_MEBIBYTES = 896;
     private static final Duration UNDISTURBED = Duration.ofSeconds(10);
@@ -106,7 +106,10 @@ final class ApplicationBenchmark {
         return new Impact(event, outage, clients.results(since));
     }
 
-    /** Returns the active appliance once the group is ready, and no program is still slowed down by the preparation. */
+    /**
+     * Prepares for the event, waits until the group is ready and the programs have recovered, and returns the active
+     * appliance.
+     */
     private Node prepare(Disruption event) {
         Node active = awaitReady();
         if (event == Disruption.UNDO && active.equals(cluster.home())) {

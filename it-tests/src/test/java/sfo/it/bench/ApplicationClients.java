@@ -115,7 +115,7 @@ final class ApplicationClients {
         }
     }
 
-    /** Changes the shares in use, but not the access of any of these clients. */
+    /** Changes settings of the shares in use, without affecting these clients' access. */
     void changeShares(Node active) {
         smbShares.forEach(share -> active.sfo.must("share set demo " + share + " --option comment=Documents"));
         active.sfo.must("share set demo export --client 10.77.0.0/24 --client 10.76.0.0/24");

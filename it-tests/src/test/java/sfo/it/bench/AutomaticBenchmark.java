@@ -19,7 +19,7 @@ import sfo.it.cluster.Status;
 import sfo.it.cluster.Unchecked;
 import sfo.ops.exec.Exec;
 
-/** How fast automatic failover and repair are, and that a busy appliance triggers neither. */
+/** Measures the speed of automatic failover and repair, and checks that heavy load triggers neither. */
 final class AutomaticBenchmark {
     private static final Pattern REACTION =
             Pattern.compile("automatic (failover|handover) of group demo|: repair \\d of |restarting failed resources");

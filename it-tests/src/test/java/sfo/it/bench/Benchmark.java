@@ -59,8 +59,8 @@ public final class Benchmark {
     }
 
     /**
-     * Runs the work. With slow disks, also records each appliance's number of flushes during it, including those for
-     * clients.
+     * Runs the work. With slow disks, also records how many flushes each appliance made meanwhile, including flushes
+     * caused by clients.
      */
     <T> T countingFlushes(Cluster cluster, String name, Callable<T> work) {
         Map<Node, Long> before = new LinkedHashMap<>();
@@ -102,13 +102,13 @@ public final class Benchmark {
         figures.put(name, new Figure(name, unit, values, limit));
     }
 
-    /** Makes the median of the baseline the limit of a figure. */
+    /** Sets the named figure's limit to the baseline's median. */
     void compare(String name, String baseline) {
         double limit = figure(baseline).median();
         figures.computeIfPresent(name, (key, figure) -> new Figure(name, figure.unit(), figure.runs(), limit));
     }
 
-    /** Makes the baseline's median the limit of a figure, and removes the baseline from the report. */
+    /** Sets the named figure's limit to the baseline's median, and removes the baseline from the report. */
     void compareAndDrop(String name, String baseline) {
         compare(name, baseline);
         figures.remove(baseline);
@@ -122,7 +122,9 @@ public final class Benchmark {
         return List.copyOf(figures.values());
     }
 
-    /** Runs a command that must succeed through the product's client program, whose start is part of every timing. */
+    /**
+     * Runs a command and asserts that it succeeds. Uses the real client program, so that timings include its startup.
+     */
     public static void command(Node node, String command) {
         var reply = node.sfo.client(command);
         assertThat(reply.exit()).as("on %s, sfo %s: %s", node, command, reply).isZero();
@@ -134,7 +136,10 @@ public final class Benchmark {
                 Unchecked.get(() -> cluster.real().lab.nfsClient(export, file, Duration.ofMillis(10))));
     }
 
-    /** Waits for heartbeats to tell the standby of the clients' connections, which it resets when it takes over. */
+    /**
+     * Waits until heartbeats have reported the clients' connections to the standby. The standby resets those
+     * connections when it takes over.
+     */
     public static void awaitHeartbeats() {
         sleep(Duration.ofSeconds(3));
     }

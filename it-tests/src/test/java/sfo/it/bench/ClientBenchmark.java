@@ -99,7 +99,8 @@ final class ClientBenchmark {
             String prefix = "work" + round + "-" + selected.indexOf(series);
             for (Stack stack : turns) {
                 series.forEach(workload -> time(cluster, stack, workload, prefix));
-                // Truncating frees the space of a file that the NFS server keeps open.
+                // Truncate before deleting. The NFS server keeps files open, so deleting alone would not free their
+                // space.
                 cluster.home()
                         .sh("cd %s; for f in */%s-?; do [ ! -e $f ] || : >$f; done; rm -f */work*; sync -f ."
                                 .formatted(stack.root(), prefix));

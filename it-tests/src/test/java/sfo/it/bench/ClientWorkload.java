@@ -10,8 +10,8 @@ import sfo.it.cluster.client.NativeProgram;
 /**
  * One run of {@code speed.c}.
  *
- * @param count the requests or files of all clients together
- * @param kibibytes the size of each
+ * @param count the total number of requests or files, across all clients
+ * @param kibibytes the size of each request or file
  */
 record ClientWorkload(String protocol, Action action, int count, int kibibytes, int clients) {
     private static final int PARALLEL_CLIENTS = 4;
@@ -24,7 +24,10 @@ record ClientWorkload(String protocol, Action action, int count, int kibibytes, 
         LIST
     }
 
-    /** The workloads of a protocol, in series. A later member of a series uses the files of the first. */
+    /**
+     * The workloads of a protocol, grouped into series. Later workloads in a series use the files that the first
+     * created.
+     */
     static List<List<ClientWorkload>> series(String protocol, int mebibytes, int files, int listed) {
         List<List<ClientWorkload>> series = new ArrayList<>();
         series.add(List.of(

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /** The events of the application benchmark, in the order in which they run. The dead disk is not replaced, so it is last. */
 enum Disruption {
-    /** Shows how long the programs wait because of their own load. */
+    /** No event. A baseline for the waits that the programs' own load causes. */
     NONE,
     SHARE_CHANGE,
     UPGRADE,

@@ -22,7 +22,10 @@ final class GroupsBenchmark {
 
     private static final Duration SETTLE = Duration.ofSeconds(30);
 
-    /** How long the idle groups are measured. It includes an inspection of the served resources. */
+    /**
+     * How long the idle groups are measured. This is long enough to include a periodic inspection of the served
+     * resources.
+     */
     private static final Duration IDLE = Duration.ofSeconds(60);
 
     /** The wait before the first status query, which would otherwise take processor time from the failovers. */

@@ -4,12 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** What the applications noticed of one event. Times are in seconds. */
+/** The effect of one event on the applications. Times are in seconds. */
 record Impact(Disruption event, double addressOutage, List<OnProgram> programs) {
-    /** A program may wait this much longer than the address is down. */
+    /** The number of seconds by which a program's longest wait may exceed the address outage. */
     static final double MARGIN = 3;
 
-    /** @param survivesFaults false on an SMB share that is not continuous, whose open files a fault may close */
+    /**
+     * @param survivesFaults false if the program uses an SMB share without continuous availability, where a fault may
+     *     close open files
+     */
     record OnProgram(String name, boolean survivesFaults, double longestWait, List<String> errors) {}
 
     /** Why the target is missed; empty if it is met. */

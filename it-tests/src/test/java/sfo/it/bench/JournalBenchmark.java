@@ -26,7 +26,10 @@ import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Wait;
 
-/** The start of an agent whose journal has 10,000 edits of a group with 1,000 shares, as the first release would store them. */
+/**
+ * Measures an agent's start time with a large journal: 10,000 edits of a group with 1,000 shares, stored as the first
+ * release would store them.
+ */
 final class JournalBenchmark {
     private static final int EDITS = 10_000;
     private static final Pattern ORDINAL = Pattern.compile("(?s)(.{0,80}\"ordinal\":)\\d+(.*)");
@@ -100,8 +103,8 @@ final class JournalBenchmark {
     }
 
     /**
-     * Appends copies of an edit's events to the journal. A gzip stream can have several members, so everything after
-     * the ordinal is compressed only once.
+     * Appends copies of an edit's events to the journal. The copies differ only in their ordinal. The text after the
+     * ordinal is compressed once, and reused as a second gzip member in each copy.
      */
     private static void append(DB db, int entity, long last, List<PersistentMessage> edit) throws IOException {
         for (int i = 0; i < edit.size(); i++) {

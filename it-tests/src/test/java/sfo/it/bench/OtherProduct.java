@@ -34,7 +34,10 @@ enum OtherProduct {
         this.programs = programs;
     }
 
-    /** Measures the outage after a power cut, if the product is installed, and makes it the limit of our figures. */
+    /**
+     * Measures the other product's outage after a power cut, and uses it as the limit for the figures in {@code ours}.
+     * Skipped if that product is not installed.
+     */
     void measure(Benchmark bench, int resources, String... ours) {
         List<String> missing = Stream.of(programs.split(" "))
                 .filter(program -> Exec.find(program).isEmpty())

@@ -26,7 +26,11 @@ final class Pings {
         Wait.until("the address replies", () -> replies.count() > 0);
     }
 
-    /** Waits for a reply, and returns the longest time without one since a {@link System#nanoTime}, in milliseconds. */
+    /**
+     * Waits for a reply, and returns the longest gap between replies in milliseconds.
+     *
+     * @param since the start of the period, as a value of {@link System#nanoTime}
+     */
     double outage(long since) {
         long now = System.nanoTime();
         Wait.until("the address replies again", () -> replies.firstAfter(now).isPresent());

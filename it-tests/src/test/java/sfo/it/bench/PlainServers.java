@@ -7,8 +7,8 @@ import sfo.it.cluster.Node;
 /** Samba, NFS-Ganesha and tgt with their default behaviour, on an appliance's own address. */
 final class PlainServers {
     /**
-     * A script that mounts a device and resets its dirty limit, which a loop device may have kept from a killed
-     * appliance's volume.
+     * A script that formats and mounts a device, and resets its dirty page limit. A loop device can still have the
+     * limit that a killed appliance set for its volume.
      */
     private static final String MOUNT = """
             mkfs.ext4 -q -E nodiscard,assume_storage_prezeroed=1 "$0"

@@ -6,8 +6,8 @@ import sfo.it.cluster.Node;
 /**
  * The user and system time of a namespace appliance's processes.
  *
- * @param commands the agent's probe processes, and its children that have ended
- * @param others all other processes, with their children that have ended
+ * @param commands the time of the agent's probe processes and of its exited children
+ * @param others the time of all other processes, including their exited children
  */
 record ProcessorTime(Duration agent, Duration commands, Duration others) {
     private static final Duration TICK = Duration.ofMillis(10);

@@ -11,8 +11,8 @@ import sfo.it.cluster.Unchecked;
 /** How long a large volume takes to be created, and to be mirrored again after a reboot and after a power cut. */
 final class ScaleBenchmark {
     /**
-     * A script that simulates a system shutdown. The agent stops its groups cleanly only if systemd reports one, and a
-     * lab appliance has no systemd.
+     * A script that simulates a system shutdown. The agent stops its groups cleanly only if systemd reports a shutdown.
+     * A lab appliance has no systemd, so the script installs a fake systemctl.
      */
     private static final String SHUT_DOWN = """
             mkdir -p /run/systemd/system /run/stub

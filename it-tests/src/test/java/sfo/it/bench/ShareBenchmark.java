@@ -85,8 +85,8 @@ public final class ShareBenchmark {
     }
 
     /**
-     * Compares failovers with and without tickle ACKs. Each run fails over later, because a client retransmits less
-     * often the longer it has waited.
+     * Compares failovers with and without tickle ACKs. Each run waits longer between the power cut and the failover,
+     * because a client's retransmission interval grows over time.
      */
     static void tickles(Benchmark bench) {
         String with = "command to first good I/O, with tickle ACKs";
@@ -129,7 +129,7 @@ public final class ShareBenchmark {
     static void moves(Benchmark bench) {
         try (Cluster cluster = bench.spec().withoutVolume().serve()) {
             List<RunningClient> clients = addShares(cluster, 2, 0);
-            // The first round loads the code of both directions, and is not reported.
+            // The first round warms up the code for both move and undo, and is not reported.
             moveAndUndo(new Benchmark(1, false), cluster, clients.get(0));
             bench.repeat("moves", run -> moveAndUndo(bench, cluster, clients.get(0)));
             clients.forEach(RunningClient::assertNothingLost);

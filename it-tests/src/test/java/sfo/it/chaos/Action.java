@@ -67,7 +67,9 @@ enum Action {
         return Fault.valueOf(server + name());
     }
 
-    /** Whether it acts inside the appliance, and not on its power, cables or disk. */
+    /**
+     * Whether the fault is injected by a command inside the appliance, as opposed to through its power, cables or disk.
+     */
     boolean runsACommand() {
         return promise == Promise.REPAIRED
                 || EnumSet.of(AGENT_KILLED, AGENT_HUNG, CLOCK_STEP, SYSTEM_DISK_FULL, VOLUME_FULL)

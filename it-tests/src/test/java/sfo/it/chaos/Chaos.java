@@ -14,7 +14,7 @@ import sfo.it.cluster.machine.LeaseModules;
 import sfo.it.release.Release;
 import sfo.protocol.model.Engine;
 
-/** The main class of {@code it-tests/bin/chaos}, which has checked the arguments. */
+/** The main class of {@code it-tests/bin/chaos}. That script validates the arguments. */
 public final class Chaos {
     /** What stops the former active appliance. */
     enum Fencing {
@@ -24,7 +24,10 @@ public final class Chaos {
 
     private Chaos() {}
 
-    /** @param args the minutes, the seed, the first episode, the last, the engine and the fencing */
+    /**
+     * @param args the duration in minutes, the seed, the first and last episode numbers, the engine and the fencing
+     *     method
+     */
     public static void main(String[] args) throws Exception {
         Checker checker = run(
                 Engine.valueOf(args[4].toUpperCase(Locale.ROOT)),
@@ -36,7 +39,7 @@ public final class Chaos {
         System.exit(checker.violations().isEmpty() ? 0 : 1);
     }
 
-    /** Two members and a witness. Only machines have fence devices. */
+    /** Two members and a witness. Fence devices require appliances that run as virtual machines. */
     static ClusterSpec spec(Engine engine, Fencing fencing) {
         ClusterSpec spec = ClusterSpec.needing(Need.REAL_SERVERS)
                 .tools("tcpdump", "tgtd", "gcc")

@@ -63,7 +63,7 @@ class ChaosIT extends Scenario {
                     """.formatted(ADDRESS));
             active.sh("cd " + TANK + "/data/smb; dd if=/dev/zero of=data bs=1M count=1 conv=notrunc");
             active.sh("printf xx | dd conv=notrunc of=$(echo " + TANK + "/data/k1-nfs3-*/records)");
-            // The agents see no fault while the clients' own port is blocked.
+            // Block the clients' switch port. The clients then fail, but the agents see no fault.
             lan().drop(active, "p0client", Switch.ANY);
             Thread.sleep(1_000);
             run.awaitService(Duration.ofMillis(Checker.FALSE_HEALTH_MILLIS + 10_000), true, "the sabotage");

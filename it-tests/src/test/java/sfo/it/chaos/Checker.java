@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Judges a history and a capture from the switch. It uses nothing of the product. */
+/** Checks a run's history and the switch's packet capture for violations. It uses no product code. */
 final class Checker {
     /** How long a status may say healthy while a client fails. */
     static final long FALSE_HEALTH_MILLIS = 30_000;
@@ -67,8 +67,8 @@ final class Checker {
     }
 
     /**
-     * The longest time for which any client had no write acknowledged. Only gaps that overlap the event count, up to
-     * its end.
+     * The longest gap between any one client's acknowledged writes. Counts only gaps that overlap the event, and cuts
+     * them off at the event's end.
      */
     long outage(Event during) {
         long longest = 0;
@@ -87,8 +87,9 @@ final class Checker {
     }
 
     /**
-     * Each block, and each renamed file's name, is a register that one client uses. A read must return the last
-     * acknowledged value, or that of a request with an unknown outcome, which the server may execute at any later time.
+     * Checks that no acknowledged data is lost. Each block, and each renamed file's name, is used by only one client. A
+     * read must return the last acknowledged value or the value of a request whose outcome is unknown. The server may
+     * execute such a request at any later time.
      */
     private void checkData() {
         Map<String, String> stored = new HashMap<>();
@@ -125,7 +126,7 @@ final class Checker {
 
     /**
      * Checks that no two clients held a lock at once. A hold lasts from the grant to the unlock request, and counts
-     * only if the server still knew the lock at the end.
+     * only if the lock was still valid on the server at the end.
      */
     private void checkLocks() {
         Map<String, Event> last = new HashMap<>();

@@ -14,12 +14,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import sfo.protocol.model.Engine;
 
-/** Each check fails on a wrong history, and passes on the nearest correct one. */
+/** Tests that each check rejects an invalid history and accepts a valid history that differs only slightly. */
 class CheckerTest {
     private static final String FRAME =
             "%d.%03d000 p0%s   P   ifindex 5 02:00:00:00:00:01 ethertype ARP (0x0806), length 48";
 
-    /** @param lines the begin in seconds, and then the fields of an event that lasts one second, or until {@code -END} */
+    /**
+     * @param lines one event each: {@code START} or {@code START-END} in seconds, followed by the event's fields.
+     *     Without an end, the event lasts one second.
+     */
     private static List<Event> history(String... lines) {
         return Stream.of(lines)
                 .map(line -> {

@@ -73,12 +73,14 @@ final class Clients implements AutoCloseable {
         });
     }
 
-    /** Whether every writer has had a write acknowledged that it began after that time. */
+    /** Whether every writer has an acknowledged write that began after {@code millis}. */
     boolean servedSince(long millis) {
         return WRITERS.stream().allMatch(writer -> lastWriteBegan.getOrDefault(writer, 0L) > millis);
     }
 
-    /** A block is read before it is overwritten, so a later write cannot hide a lost one. */
+    /**
+     * Writes blocks in a loop. Reads each block before overwriting it, so that the overwrite cannot hide a lost write.
+     */
     private void write(String protocol) throws IOException, InterruptedException {
         try (Connection connection = connect(protocol)) {
             int slot = 0;

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** A process of {@code client.c} or {@code locker.c}. The request after an error starts a new one. */
+/** A process of {@code client.c} or {@code locker.c}. After an error, the next request starts a new process. */
 final class Connection implements AutoCloseable {
     /** @param text the result, or the error */
     record Reply(boolean ok, String text) {}

@@ -13,7 +13,7 @@ import sfo.protocol.model.Engine;
 /**
  * Overlapping faults that begin in a ready group, and are then all repaired.
  *
- * @param brief whether the repair follows at once, during the product's reaction
+ * @param brief whether the faults are repaired at once, while the agents are still reacting to them
  * @param repairs the order in which the appliances are repaired, and the pause before each
  */
 record Episode(int number, List<Injection> injections, boolean brief, List<Repair> repairs) {

@@ -25,10 +25,13 @@ final class Injector {
     private final Map<Node, Disk> systemDisks = new HashMap<>();
     /** The frozen machines, which cannot run commands. */
     private final Set<Node> unresponsive = new HashSet<>();
-    /** The appliances whose disk has hung below DRBD. The manual requires a reboot after that. */
+    /** The appliances whose DRBD backing disk has hung. The manual requires a reboot after this fault. */
     private final Set<Node> needReboot = new HashSet<>();
 
-    /** Puts each agent's data on a disk that can fill up, and forgets unflushed writes. No appliance has power yet. */
+    /**
+     * Puts each agent's data on a disk that can fill up and that loses unflushed writes in a power cut. The appliances
+     * must not be powered on yet.
+     */
     Injector(Cluster cluster, History history) {
         this.cluster = cluster;
         this.history = history;
@@ -64,7 +67,7 @@ final class Injector {
         }
     }
 
-    /** Ends every fault of an appliance, and starts what is not running. */
+    /** Clears every fault of an appliance, and starts the appliance and its agent if they are down. */
     void repair(Node node) {
         if (needReboot.remove(node)) {
             node.cutPower();
@@ -84,7 +87,7 @@ final class Injector {
         restart(node);
     }
 
-    /** Starts an agent that has exited, as systemd would, and an appliance that has been fenced, as an operator would. */
+    /** Powers on a fenced appliance, as an operator would. Restarts an agent that has exited, as systemd would. */
     void restart(Node node) {
         unlessFenced(node, () -> {
             if (!node.hasPower()) {
@@ -96,7 +99,7 @@ final class Injector {
         });
     }
 
-    /** Does not wait, because the volume may hang. */
+    /** Deletes the files that fill the volume. Does not wait for the deletion, because the volume may hang. */
     void freeVolume(Node active) {
         unlessFenced(active, () -> active.spawn("rm -f " + Cluster.TANK + "/filler*"));
     }
@@ -114,7 +117,10 @@ final class Injector {
         node.sh("rm -f " + node.data() + "/filler*");
     }
 
-    /** A fence device can cut the power in the middle of any command. */
+    /**
+     * Runs the commands, and ignores their failure if the appliance was fenced. A fence device can cut the power in the
+     * middle of any command.
+     */
     private static void unlessFenced(Node node, Runnable commands) {
         try {
             commands.run();

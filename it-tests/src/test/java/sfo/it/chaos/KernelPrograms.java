@@ -14,7 +14,7 @@ import sfo.it.cluster.client.NativeProgram;
 import sfo.it.cluster.client.Program;
 import sfo.it.cluster.client.Protocol;
 
-/** The cluster's programs on two kernel clients, with default mounts. */
+/** Runs the test programs on two kernel clients, with default mount options. */
 final class KernelPrograms {
     /** The pause between changes. It is long because each is flushed, and a long run must not fill the volume. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
@@ -48,8 +48,8 @@ final class KernelPrograms {
     }
 
     /**
-     * The programs without a change since a {@link System#nanoTime}. The LUN is left out, because its file system stops for
-     * good when the volume is full, or after an outage of two minutes.
+     * The programs that have completed no change since the given {@link System#nanoTime}. The LUN's program is
+     * excluded, because its file system fails permanently when the volume fills up or an outage lasts two minutes.
      */
     List<String> waitingSince(long nanos) {
         return onShares.stream()
@@ -71,7 +71,7 @@ final class KernelPrograms {
     /** Stops the programs, and records which of their acknowledged changes are missing. */
     void readBack(History history) {
         onShares.forEach(program -> readBack(history, program));
-        // After a reboot, even a file system that had stopped can be mounted.
+        // Reboot the initiator, so that the LUN's file system can be mounted again even if it had failed.
         initiator.cutPower();
         readBack(history, onLun);
     }

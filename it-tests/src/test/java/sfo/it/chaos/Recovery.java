@@ -18,7 +18,9 @@ import sfo.it.harness.Reply;
 /** Watches the members' status, and types the commands that it suggests. */
 final class Recovery implements AutoCloseable {
     private static final Duration PROMPT = Duration.ofSeconds(5);
-    /** The agents get this long to recover by themselves, and after each command. */
+    /**
+     * How long the agents get to recover by themselves before a suggested command is run, and again after each command.
+     */
     private static final long PATIENCE_MILLIS = 25_000;
 
     private static final Pattern ADVICE = Pattern.compile(
@@ -77,7 +79,9 @@ final class Recovery implements AutoCloseable {
         history.add(System.currentTimeMillis(), member.name(), "output", subject, text, true);
     }
 
-    /** Returns the active member once the clients are served and the standby could take over, or nothing at the limit. */
+    /**
+     * Returns the active member once the clients are served and the standby could take over. Returns empty on timeout.
+     */
     Optional<Node> awaitReady(Clients clients, Duration limit) throws InterruptedException {
         long begin = System.currentTimeMillis();
         long repaired = System.nanoTime();

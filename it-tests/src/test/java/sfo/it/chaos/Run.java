@@ -63,8 +63,8 @@ final class Run implements AutoCloseable {
     }
 
     /**
-     * Upgrades the appliances as the manual says: under a longer lease, and the active one last. The group must stay where it
-     * is, and no program on a kernel client may see an error.
+     * Upgrades as the manual describes: lengthens the lease first, and upgrades the active appliance last. The group
+     * must stay where it is, and no program on a kernel client may see an error.
      */
     boolean upgrade(long seed) throws InterruptedException {
         long begin = System.currentTimeMillis();
@@ -99,7 +99,10 @@ final class Run implements AutoCloseable {
         return ready;
     }
 
-    /** Moves the group, so that this version has started its servers, and starts the competition for locks. */
+    /**
+     * Moves the group, so that its servers are started by the current build. Then starts the clients that compete for
+     * locks.
+     */
     boolean prepare() throws InterruptedException {
         active.sfo.await("every link holds writes", Status::holdsWrites);
         cluster.awaitReady(active);

@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
-/** Background tasks whose failures surface when they are closed. */
+/** Background tasks. Their failures are thrown when this object is closed. */
 final class Workers implements AutoCloseable {
     @FunctionalInterface
     interface Task {

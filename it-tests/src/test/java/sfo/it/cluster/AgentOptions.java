@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import sfo.agent.lab.AgentFiles;
 import sfo.agent.lab.Programs;
 
-/** How an appliance's agent is started from now on. */
+/** The options for future starts of an appliance's agent. */
 public final class AgentOptions {
     /** System properties, as {@code name=value}. */
     public final List<String> properties = new ArrayList<>();

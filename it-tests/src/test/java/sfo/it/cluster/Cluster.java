@@ -60,7 +60,7 @@ public abstract class Cluster implements AutoCloseable {
     public final Node home() {
         return nodes().get(0);
     }
-    /** The other one of the first two members. */
+    /** The second appliance if {@code member} is the home, and otherwise the home. */
     public final Node peerOf(Node member) {
         return nodes().get(member.equals(home()) ? 1 : 0);
     }
@@ -109,8 +109,8 @@ public abstract class Cluster implements AutoCloseable {
         home().sfo.must("share create " + group + " s --smb --guest --volume tank");
     }
     /**
-     * Waits until all members are up. A returning member is up in the others' view before it receives their messages,
-     * so every agent is asked.
+     * Waits until every agent reports all members as up. Asking one agent is not enough, because the others see a
+     * returning member as up before it receives their messages.
      */
     public final void awaitAllUp() {
         nodes().forEach(node -> node.sfo.await("all agents are up", status -> status.membersUp() == nodes().size()));
@@ -139,7 +139,7 @@ public abstract class Cluster implements AutoCloseable {
         peerOf(survivor).cutPower();
         return survivor.sfo.whenReady("failover " + spec.groupName(), options);
     }
-    /** Starts what is not running, and returns the group from the active appliance to its home. */
+    /** Starts any stopped appliance or agent, and returns the group from the active appliance to its home. */
     public final void failBack(Node active, String... options) {
         start();
         active.sfo.whenReady("undo " + spec.groupName(), options);
@@ -179,11 +179,17 @@ public abstract class Cluster implements AutoCloseable {
         resources.add(resource);
         return resource;
     }
-    /** Allows takeovers to be rolled back in this scenario. {@link Operator#attempt} and an expected exit code 4 do so too. */
+    /**
+     * Allows takeovers to be rolled back in this scenario. Calling {@link Operator#attempt} or expecting exit code 4
+     * has the same effect.
+     */
     public final void expectRollbacks() {
         home().rollbackExpected = true;
     }
-    /** Finds the rollbacks that no command reported, such as that of an automatic failover which was then repeated. */
+    /**
+     * Fails if a takeover was rolled back unexpectedly. This catches rollbacks that no command reported, as when an
+     * automatic failover succeeded only on a retry.
+     */
     final void assertNoUnexpectedRollback() {
         List<JsonNode> rollbacks = members().stream()
                 .flatMap(member -> member.sfo.newRollbacks().stream())
@@ -193,7 +199,7 @@ public abstract class Cluster implements AutoCloseable {
         }
         nodes().forEach(node -> node.rollbackExpected = false);
     }
-    /** Closes what one scenario has opened, the latest first. */
+    /** Closes the scenario's resources in reverse order of opening. */
     final void endScenario() {
         while (!resources.isEmpty()) {
             Unchecked.run(resources.remove(resources.size() - 1)::close);

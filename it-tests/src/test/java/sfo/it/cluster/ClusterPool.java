@@ -4,7 +4,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 
-/** Serving clusters that scenarios use one after another. A cluster on which a scenario failed is discarded. */
+/** A pool of running clusters that scenarios reuse. A cluster on which a scenario failed is discarded. */
 public final class ClusterPool implements AutoCloseable {
     private final Queue<Cluster> idle = new ConcurrentLinkedQueue<>();
     private final ClusterSpec spec;

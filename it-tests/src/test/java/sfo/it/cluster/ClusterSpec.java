@@ -14,9 +14,9 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.model.Engine;
 
 /**
- * What a scenario needs, and the group that it starts with. By default, a serves the volume {@code tank} as NFS export
- * {@code n} and SMB share {@code s}, and b is its standby. The cheapest suitable back end runs it, unless
- * {@code -Dsfo.backend} or {@code -Dsfo.engine} asks for another.
+ * What a scenario needs, and the group that it starts with. By default, appliance a serves the volume {@code tank} as
+ * NFS export {@code n} and SMB share {@code s}, and b is its standby. The cheapest suitable back end runs the scenario,
+ * unless {@code -Dsfo.backend} or {@code -Dsfo.engine} asks for another.
  */
 public final class ClusterSpec {
     private final Set<Need> needs = EnumSet.noneOf(Need.class);
@@ -78,7 +78,7 @@ public final class ClusterSpec {
             node.agent.properties.add("sfo.faults=" + node.faults());
         }));
     }
-    /** Runs when the settings exist and no appliance has power yet. */
+    /** Adds an action to run after the settings are written and before any appliance is powered on. */
     public ClusterSpec beforeStart(Consumer<Cluster> action) {
         preparation = preparation.andThen(action);
         return this;

@@ -122,7 +122,7 @@ public final class EmbeddedCluster extends Cluster implements Network {
         });
         healAgentsOnly();
     }
-    /** The agents hear one another again, and the mirrors stay cut. */
+    /** Restores contact between the agents, but leaves the mirror links cut. */
     public void healAgentsOnly() {
         nodes.forEach(EmbeddedNode::plug);
     }
@@ -132,7 +132,9 @@ public final class EmbeddedCluster extends Cluster implements Network {
         return new EmbeddedWriter(world, "NFS", Share.Protocol.NFS, export, file, Duration.ofMillis(20));
     }
 
-    /** The appliances that answer on the failover address, read without the agents. */
+    /**
+     * The appliances that answer on the failover address. Read from the simulated network, without asking the agents.
+     */
     public List<Node> answering() {
         return answering(ADDRESS);
     }
@@ -156,7 +158,10 @@ public final class EmbeddedCluster extends Cluster implements Network {
         write(FILE, text);
     }
 
-    /** Replaces a file's text on the export {@code n}. The padding overwrites a longer text. */
+    /**
+     * Replaces a file's text on the export {@code n}. Pads the text with spaces to overwrite any longer previous
+     * content.
+     */
     public void write(String file, String text) {
         Unchecked.run(() -> open(file).write(0, "%-512s".formatted(text).getBytes(StandardCharsets.UTF_8)));
     }
@@ -181,7 +186,7 @@ public final class EmbeddedCluster extends Cluster implements Network {
         return peerOf(home()).sfo.must("failover " + spec.groupName(), options);
     }
 
-    /** Starts what is not running, and waits until an undo on the home's peer would need no resync. */
+    /** Starts any stopped appliance or agent, and waits until an undo on the home's peer would need no resync. */
     public void prepareUndo() {
         start();
         awaitMirrors(peerOf(home()), home());
@@ -211,7 +216,9 @@ public final class EmbeddedCluster extends Cluster implements Network {
                 && !standby.serves();
     }
 
-    /** Waits until an agent has died at its {@code sfo.crash} point, and then cuts the power if that is the loss. */
+    /**
+     * Waits until an agent has died at its {@code sfo.crash} point. Also cuts the power if {@code loss} is APPLIANCE.
+     */
     public void awaitCrash(Node node, CrashRound.Loss loss) {
         assertThat(node.local().exitCode())
                 .as("exit code of the agent of %s", node)

@@ -92,7 +92,7 @@ public final class EmbeddedNode extends LocalNode {
 
     @Override
     protected void switchOn() {
-        // Only a witness's host must be switched on here. A member's agent does that when it opens its host.
+        // Only a witness's host needs to be switched on here. A member's agent switches its own host on at startup.
         if (isWitness()) {
             Unchecked.run(() -> world.switchOn(name()));
         }
@@ -142,7 +142,10 @@ public final class EmbeddedNode extends LocalNode {
         return Unchecked.get(() -> world.power(name()).on());
     }
 
-    /** Also waits until the mirror's other side has recorded the loss, so that its files can be compared afterwards. */
+    /**
+     * Cuts the power, and waits until the mirror's peer has recorded the loss, so that the peer's files can be compared
+     * afterwards.
+     */
     @Override
     public void cutPower() {
         Unchecked.run(() -> world.cutPower(name()));

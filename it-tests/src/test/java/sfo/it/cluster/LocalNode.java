@@ -26,7 +26,7 @@ public abstract class LocalNode extends Node {
         List<String> argv = command(agent.command(programs, files, properties));
         process = Optional.of(Unchecked.get(() -> Programs.start(argv, agent.environment, files.log())));
     }
-    /** The agent's JVM, or the program that started it and passes on its input and exit code. */
+    /** The agent's JVM, or a wrapper process that forwards the JVM's input and exit code. */
     public final Process process() {
         return process.orElseThrow();
     }

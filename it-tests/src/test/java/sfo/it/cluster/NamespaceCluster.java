@@ -15,7 +15,10 @@ import sfo.agent.lab.Workload;
 import sfo.it.cluster.client.IscsiWriter;
 import sfo.protocol.model.IscsiTarget;
 
-/** Real servers on the demo's switch, with each appliance in namespaces. The machine back end replaces the members. */
+/**
+ * Real servers on the demo's switch, with each appliance in namespaces. The MACHINE back end runs the members as
+ * virtual machines instead.
+ */
 public class NamespaceCluster extends Cluster {
     public final NamespaceLab lab;
     protected final Programs programs;

@@ -3,7 +3,10 @@ package sfo.it.cluster;
 import java.nio.file.Path;
 import sfo.testing.SimulatedDisk;
 
-/** The disk of an appliance in namespaces: a link to a loop device, which lasts as long as the appliance's power. */
+/**
+ * The disk of an appliance in namespaces. Its path is a link to a loop device that exists only while the appliance has
+ * power.
+ */
 public final class NbdDisk implements Disk {
     private final Node node;
     private final String device;

@@ -2,7 +2,7 @@ package sfo.it.cluster;
 
 /** What a scenario can require of a back end. */
 public enum Need {
-    /** Hosts that are directories of the embedded adapters, which the scenario inspects. */
+    /** Hosts that the embedded adapters simulate as directories, so that the scenario can inspect them. */
     SIMULATED_HOSTS,
     /** The scenario handles the agents' processes or the appliances' files directly, or needs NICs to lose their carrier. */
     LOCAL_AGENTS,

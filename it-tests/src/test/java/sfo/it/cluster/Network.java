@@ -1,6 +1,9 @@
 package sfo.it.cluster;
 
-/** The faults that every back end's network offers. Cables keep their carrier. {@link Switch} has more. */
+/**
+ * The network faults that every back end supports. None of them makes a NIC lose its carrier. {@link Switch} offers
+ * more faults.
+ */
 public interface Network {
     /** Cuts all networks between two appliances. Both still reach their ping targets. */
     void partition(Node one, Node other);

@@ -93,7 +93,7 @@ public abstract class Node implements Shell {
         List<String> lines = log().lines().toList();
         return String.join("\n", lines.subList(Math.max(0, lines.size() - LOG_LINES), lines.size()));
     }
-    /** The control socket, as this process reaches it. */
+    /** The path at which the test process reaches the agent's control socket. */
     public abstract Path socket();
 
     protected List<String> clientCommand(List<String> words) {
@@ -121,7 +121,10 @@ public abstract class Node implements Shell {
     public abstract void cutPower();
 
     public abstract boolean agentRuns();
-    /** Polled during every wait, so a back end may answer false where finding out is expensive. */
+    /**
+     * Whether the agent is known to have exited. Every wait polls this method, so a back end where the check is
+     * expensive can simply return false.
+     */
     protected boolean agentHasExited() {
         return !agentRuns();
     }
@@ -141,7 +144,10 @@ public abstract class Node implements Shell {
         awaitAgentExit();
     }
 
-    /** Stops the agent while a stand-in for systemd reports a shutdown. Needs real servers; cut the power next. */
+    /**
+     * Stops the agent while a stand-in for systemd reports a shutdown. Needs real servers. The caller must cut the
+     * power afterwards.
+     */
     public final void stopAgentForShutdown() {
         sh("""
                 printf '#!/bin/sh\\necho stopping\\n' >/run/systemctl
@@ -160,8 +166,8 @@ public abstract class Node implements Shell {
 
     public abstract void thaw();
     /**
-     * Sets the offset of the wall clock. If the appliance has no kernel of its own, make the first call before its
-     * agent starts.
+     * Sets the offset of the wall clock. If the appliance shares this machine's kernel, the first call must come before
+     * its agent starts.
      */
     public abstract void setClock(Duration offset);
     /** The host's state by section, read without the product, for {@code HostDump.differences}. */
@@ -189,7 +195,10 @@ public abstract class Node implements Shell {
     public Path faults() {
         return home().resolve("faults");
     }
-    /** Makes the next action on a kind of resource fail, hang or kill the agent, such as {@code "apply after fail"}. */
+    /**
+     * Makes the next action on a kind of resource fail, hang or kill the agent. An example of {@code how} is
+     * {@code "apply after fail"}.
+     */
     public final void failStep(String kind, String how) {
         Unchecked.run(() -> Files.writeString(Files.createDirectories(faults()).resolve(kind), how));
     }

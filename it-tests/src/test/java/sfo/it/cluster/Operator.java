@@ -17,10 +17,11 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.control.ExitCode;
 
 /**
- * Runs {@code sfo} on one appliance. It waits for a stated condition and then runs a command once: only commands that change
- * nothing can be polled. A rollback fails the scenario unless the scenario expects it.
+ * Runs {@code sfo} on one appliance. Only read-only commands are polled. To make a change, a scenario waits for a
+ * condition and then runs the command once. A rollback fails the scenario unless the scenario expects it.
  *
- * <p>A {@code command} is split at white space, and further {@code arguments} are passed unchanged. {@code --json} is added.
+ * <p>A {@code command} is split at white space, and further {@code arguments} are passed unchanged. {@code --json} is
+ * added.
  */
 public final class Operator {
     private static final Duration COMMAND_LIMIT = Duration.ofMinutes(5);
@@ -42,13 +43,13 @@ public final class Operator {
         }
         return require(json(command, arguments), code -> code == exit, words(command, arguments));
     }
-    /** Runs a command that must be refused with this reason code, among others. */
+    /** Runs a command that must be refused. The reasons must include this code. */
     public Reply refused(String code, String command, String... arguments) {
         Reply reply = expect(ExitCode.REFUSED.code(), command, arguments);
         assertThat(reply.codes()).as("%s", reply).contains(code);
         return reply;
     }
-    /** Runs the command with which the remedy of a finding ends. It must succeed. */
+    /** Runs the command suggested by the finding with this code. The command must succeed. */
     public Reply follow(Reply reply, String code) {
         String remedy = reply.json().findParents("code").stream()
                 .filter(reason -> reason.path("code").asText().equals(code))
@@ -84,12 +85,12 @@ public final class Operator {
             thread.start();
         });
     }
-    /** Runs a command that must succeed, and returns the output for people. */
+    /** Runs a command that must succeed, and returns its human-readable output. */
     public String text(String command, String... arguments) {
         List<String> words = words(command, arguments);
         return require(send(words), code -> code == 0, words).out();
     }
-    /** Runs a command, whatever its exit code, through the product's client program, and without {@code --json}. */
+    /** Runs a command through the real client program, without {@code --json}. Accepts any exit code. */
     public Reply client(String command, String... arguments) {
         return reply(node.exec(COMMAND_LIMIT, node.clientCommand(words(command, arguments)), ""));
     }
@@ -208,8 +209,9 @@ public final class Operator {
                 .toList();
     }
     /**
-     * Whether the takeover was rolled back. UNDONE alone does not show that: a successful takeover also ends as UNDONE
-     * once the group has left, but it ran every step and opened.
+     * Whether the takeover was rolled back. The state UNDONE is not enough, because a successful takeover also becomes
+     * UNDONE when the group later moves away. A rollback also has a step that never ran, or an error from bringing up
+     * the interface.
      */
     private static boolean isRolledBack(JsonNode saga) {
         return saga.path("kind").asText().matches("failover|handover|move")

@@ -8,9 +8,9 @@ import java.util.Locale;
 import sfo.agent.lab.Workload;
 
 /**
- * A started workload, and the check of the changes that were acknowledged to it.
+ * A running workload, with checks that none of its acknowledged changes were lost.
  *
- * @param pause how long the workload rests after a change, which does not count as waiting
+ * @param pause the workload's pause after each change, which is subtracted from the measured waits
  */
 public record RunningClient(Workload workload, Duration pause) {
     public RunningClient(Workload workload) {
@@ -26,7 +26,10 @@ public record RunningClient(Workload workload, Duration pause) {
         int wanted = count() + more;
         Wait.until(more + " more writes of " + workload.name(), workload.log()::lastError, error -> count() >= wanted);
     }
-    /** Waits for a write that began after this call. The first one to complete may be older. */
+    /**
+     * Waits for a write that began after this call. That takes two writes, because the first may already be in
+     * progress.
+     */
     public void awaitWrite() {
         awaitWrites(2);
     }
