@@ -37,7 +37,7 @@ public final class Client {
     /** How long to wait for an agent that systemd has just started. */
     private static final long START_NANOS = 20_000_000_000L;
 
-    /** The directory in which systemd links each running unit. Tests replace it and the agent's socket path below. */
+    /** The directory in which systemd links each running unit. Tests replace this field and the next one. */
     Path units = Path.of("/run/systemd/units");
 
     String serviceSocket = DEFAULT_SOCKET;
@@ -110,7 +110,7 @@ public final class Client {
                 try {
                     print(client.err, "\n" + text + "\n");
                 } catch (IOException e) {
-                    // Standard error is closed.
+                    // Standard error is closed, so exit without the message.
                     Runtime.getRuntime().halt(130);
                 }
             }

@@ -6,8 +6,8 @@ import java.util.List;
 /**
  * The result of a drill.
  *
- * @param millis its duration, including the clean-up
- * @param untested what a failover needs that this drill could not test
+ * @param millis the drill's duration, including the clean-up
+ * @param untested the prerequisites of a failover that this drill could not test
  */
 public record Drill(
         String group,
@@ -22,7 +22,7 @@ public record Drill(
         FAILED,
         /** The check did not run because a prerequisite failed. A whole drill never has this outcome. */
         SKIPPED,
-        /** A failover or a change of the mirror ended the drill early, so it neither passed nor failed. */
+        /** A failover or a change to the mirror ended the drill early. The drill neither passed nor failed. */
         INTERRUPTED
     }
 

@@ -93,8 +93,8 @@ public final class Requests {
     }
 
     /**
-     * A planned action on a healthy group. Any member accepts it and forwards it to the active appliance, so the names of
-     * the kinds are part of the peer protocol.
+     * A planned action on a healthy group. Any member accepts the request and forwards it to the active appliance, so
+     * the names of the {@code Kind} constants are part of the peer protocol.
      *
      * @param appliance the destination, the new home, or the appliance that enters or leaves maintenance
      * @param force whether a move ends the local processes that hold a volume, instead of being refused
@@ -116,7 +116,10 @@ public final class Requests {
             MAINTENANCE_OFF,
             /** Makes the appliance the standby, to which the volumes are mirrored. */
             REPLICA,
-            /** Like {@link #REPLICA}, but also discards writes that the active appliance never received. */
+            /**
+             * Like {@link #REPLICA}, but also discards any writes on that appliance that the active appliance never
+             * received.
+             */
             REPLICA_OVERWRITE
         }
     }
@@ -124,7 +127,7 @@ public final class Requests {
     /**
      * Changes a group's witnesses or isolation lease.
      *
-     * @param lease the new setting; empty to keep the current one
+     * @param lease empty to keep the current lease; an empty inner value removes the lease
      * @param more witnesses to add
      * @param fewer witnesses to remove
      */
@@ -146,7 +149,7 @@ public final class Requests {
      * @param addresses replace all addresses
      * @param gateways replace all gateways; an empty list removes them
      * @param routes replace all routes; an empty list removes them
-     * @param nics by member, only those that change
+     * @param nics the new NIC of each member whose NIC changes
      */
     public record InterfaceChange(
             String group,
@@ -189,7 +192,7 @@ public final class Requests {
         }
     }
 
-    /** A share to add; the agent gives it its id. */
+    /** A share to add. The agent assigns the share's id. */
     public record NewShare(
             String name,
             Share.Protocol protocol,
@@ -209,7 +212,7 @@ public final class Requests {
     }
 
     /**
-     * Shares to add in one change: all of them or, if one can't be served, none.
+     * Shares to add atomically. If any share cannot be served, none is added.
      *
      * @param createDirectories whether to create the directories that are missing
      */
@@ -225,7 +228,8 @@ public final class Requests {
     /**
      * A user to add to a group.
      *
-     * @param uid empty to use the ID of an existing account of that name, or else a new one
+     * @param uid if empty, the ID of the existing account with this name is used, or a new ID if there is no such
+     *     account
      * @param groups supplementary Unix groups by name, each with its ID if one was specified
      */
     public record NewUser(String group, String name, Optional<Long> uid, Map<String, Optional<Long>> groups) {}
@@ -240,7 +244,7 @@ public final class Requests {
             Optional<List<String>> clients,
             Map<String, String> options) {}
 
-    /** A LUN to add, on a new file or on an existing file of that size. */
+    /** A LUN to add. Its file is created, unless a file of the requested size already exists. */
     public record NewLun(String volume, long bytes) {}
 
     /** A target's CHAP credentials. {@code secret} is the path of a one-line file that only its owner can read. */
@@ -301,7 +305,7 @@ public final class Requests {
         DESTROY
     }
 
-    /** An auto-service to add, enabled from then on. */
+    /** An auto-service to add. It is enabled as soon as it is added. */
     public record NewService(String group, AutoService service) {}
 
     /** @param backing the file or device of each member; by default a file in the agent's data directory */

@@ -6,8 +6,8 @@ import java.util.Optional;
 import sfo.protocol.model.Claim;
 
 /**
- * A request to restore from a snapshot. It is stored on the volume. Paths begin with a slash, which is the volume's
- * root.
+ * A request to restore from a snapshot. The request is stored on the volume. Paths begin with a slash, which is the
+ * volume's root.
  *
  * @param snapshot the snapshot's {@link SnapshotView#id}
  * @param to the destination; equal to {@code path} for a restore in place
@@ -15,7 +15,7 @@ import sfo.protocol.model.Claim;
  * @param lunBytes the sizes of the LUNs, by path
  * @param skipped the resources that the operator has left out of service
  * @param acceptLoss whether to go ahead if there is no room to save what is replaced
- * @param uncheckedMembers whether a member did not answer, and so may run a release that ignores the restore
+ * @param uncheckedMembers true if a member did not answer, so it might be running a release that ignores the restore
  */
 public record SnapshotRestore(
         String group,

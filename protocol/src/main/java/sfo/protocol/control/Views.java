@@ -97,7 +97,8 @@ public final class Views {
 
     /**
      * @param servedHere whether this appliance is serving the group
-     * @param waiting what this appliance waits for before it serves, and how to end the wait; or empty
+     * @param waiting what this appliance is waiting for before it serves, and how to end the wait; empty if it is not
+     *     waiting
      * @param operation the running operation, if any
      */
     public record GroupView(
@@ -177,8 +178,8 @@ public final class Views {
         }
 
         /**
-         * Returns a copy with the newest backup in {@code all} for each pair of a backed-up member and a storing
-         * member.
+         * Returns a copy of this view with the config backups in {@code all} that the group's members store for each
+         * other. If a member stores several backups of the same appliance, only the newest is included.
          */
         public GroupView withBackups(List<BackupView> all) {
             Map<List<String>, BackupView> newest = new LinkedHashMap<>();
@@ -227,8 +228,8 @@ public final class Views {
      * @param kind {@code failover}, {@code start}, {@code resume} or {@code handover}; {@code , undo} or {@code , move}
      *     is appended once an undo or move has continued the operation
      * @param handOverStarted when that undo or move started
-     * @param reopened whether the operation was continued later, for example by a reboot or an abandoned undo, and may
-     *     have served clients before that; {@code ended} is then the end of that continuation
+     * @param reopened whether the operation was continued later, for example by a reboot or an abandoned undo. If so,
+     *     the group might have served clients in between, and {@code ended} is when the later part ended
      * @param moved whether a move has ended the operation, and the other appliance has started the group
      */
     public record SagaView(
@@ -316,7 +317,7 @@ public final class Views {
                     false);
         }
 
-        /** The start of the undo or move if there is one, otherwise of the operation. */
+        /** Returns when the undo or move started. If there was neither, returns when the operation started. */
         public Instant lastStarted() {
             return handOverStarted.orElse(started);
         }
@@ -510,7 +511,7 @@ public final class Views {
     public record StorageView(String kind, List<FoundView> found, String trouble) {
         /** The prefix of an imported ZFS pool's name. */
         public static final String POOL = "zpool:";
-        /** The prefix of a built-in mirror's name, followed by {@code GROUP/VOLUME}. */
+        /** The prefix of a built-in mirror's name. The rest of the name is {@code GROUP/VOLUME}. */
         public static final String MIRROR = "mirror:";
     }
 
@@ -539,9 +540,9 @@ public final class Views {
     public record DiscoveryView(List<TravelView> found, List<String> unknown) {}
 
     /**
-     * @param use {@code free}, or why the NIC can't be a spare one
+     * @param use {@code free}, or why the NIC can't be used as a spare NIC
      * @param mtu 0 if unknown
-     * @param portOf the bridge or bond that takes all frames of this NIC; empty if there is none
+     * @param portOf the bridge or bond of which this NIC is a port; empty if there is none
      */
     public record NicView(
             String device,

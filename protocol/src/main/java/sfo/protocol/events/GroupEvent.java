@@ -11,7 +11,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.LeaseExtension;
 import sfo.protocol.model.ReplicaRecord;
 
-/** The journal events from which an appliance rebuilds its state of one group. */
+/** The journal events that an appliance replays to rebuild its state for one group. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
 @JsonSubTypes({
     @JsonSubTypes.Type(value = GroupEvent.Defined.class, name = "group-defined"),
@@ -41,7 +41,7 @@ public sealed interface GroupEvent extends StoredEvent {
     /** A placeholder for the obsolete events from {@code first} to {@code ordinal}. */
     record Compacted(long ordinal, long first) implements GroupEvent {}
 
-    /** A newer definition. */
+    /** This appliance has stored a newer definition of the group. */
     record Defined(long ordinal, GroupDefinition definition, Instant at) implements GroupEvent {}
 
     /** A new highest claim: made by this appliance, acknowledged to a peer, or learned from one. */
@@ -50,7 +50,9 @@ public sealed interface GroupEvent extends StoredEvent {
     /** A different claim of the same generation was found. Only an operator can resolve the conflict. */
     record ConflictFound(long ordinal, Claim other, Instant at) implements GroupEvent {}
 
-    /** A saga has made this appliance serve the group under the known claim, in this boot. */
+    /**
+     * A saga has started the group on this appliance, under the highest known claim and during the boot {@code boot}.
+     */
     record Serving(long ordinal, String saga, String boot, Instant at) implements GroupEvent {}
 
     /** This appliance has stopped all of the group's resources. */
@@ -58,7 +60,7 @@ public sealed interface GroupEvent extends StoredEvent {
 
     /**
      * @param from the appliance to which the claim returns if the operation fails; empty if there is no other owner
-     * @param expires whether the saga may be removed when it is old; false for sagas of releases before 0.3.0
+     * @param expires whether the saga may be removed when it is old; false for sagas written by releases before 0.3.0
      */
     record OperationOpened(
             long ordinal,
@@ -72,7 +74,7 @@ public sealed interface GroupEvent extends StoredEvent {
         }
     }
 
-    /** The saga that serves the group has begun to revert its steps, for an undo or a release. */
+    /** The saga that started the group has begun to revert its steps, to hand the group over or to stop serving it. */
     record OperationReopened(long ordinal, String saga, String why, Instant at) implements GroupEvent {}
 
     record OperationEnded(long ordinal, String saga, String outcome, Instant at) implements GroupEvent {}
@@ -86,12 +88,12 @@ public sealed interface GroupEvent extends StoredEvent {
     record LookedAt(long ordinal, String appliance, boolean dead, Instant at) implements GroupEvent {}
 
     /**
-     * This appliance may have lost claims that it acknowledged. It neither votes for nor confirms a claim until {@link
-     * CaughtUp}.
+     * This appliance might have lost its record of claims that it acknowledged. It does not vote for or confirm any
+     * claim until a {@link CaughtUp} event follows.
      */
     record Abstained(long ordinal, String why, Instant at) implements GroupEvent {}
 
-    /** This appliance votes again, because it has heard from all others or an operator has resolved the group. */
+    /** This appliance votes again, because it has heard from all other voters or an operator has resolved the group. */
     record CaughtUp(long ordinal, String why, Instant at) implements GroupEvent {}
 
     /** The claim's owner serves under an isolation lease. {@link Claim#NONE} records that the lease was overridden. */
@@ -116,7 +118,8 @@ public sealed interface GroupEvent extends StoredEvent {
      * This appliance starts no automatic failover until automatic failover is enabled again.
      *
      * @param why the cause; empty to allow automatic failovers again
-     * @param since identifies the setting to which this applies; see {@link sfo.protocol.model.AutoFailover#since}
+     * @param since identifies the automatic failover setting to which this event applies; see
+     *     {@link sfo.protocol.model.AutoFailover#since}
      */
     record AutoFailoverStopped(long ordinal, String why, Instant since, Instant at) implements GroupEvent {}
 

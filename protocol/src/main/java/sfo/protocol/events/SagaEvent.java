@@ -49,7 +49,8 @@ public sealed interface SagaEvent extends StoredEvent {
     }
 
     /**
-     * @param boot the boot identity when the plan began; if it changes, the host has lost the applied state
+     * @param boot the boot identity when the plan began; a different identity means that the host has rebooted, and
+     *     lost the effects of the applied steps
      * @param user the operator's name and uid, or the agent itself
      */
     record Opened(
@@ -138,7 +139,10 @@ public sealed interface SagaEvent extends StoredEvent {
 
     record HandOverEnded(long ordinal, boolean opened, String why, Instant at) implements SagaEvent {}
 
-    /** A resource could not be stopped, and no permit was offered. The saga applies its plan again. */
+    /**
+     * The undo was abandoned before a handover permit was offered, because a resource could not be stopped. The saga
+     * applies its plan again.
+     */
     record UndoGivenUp(long ordinal, String why, Instant at) implements SagaEvent {}
 
     /**

@@ -12,8 +12,8 @@ import java.util.Optional;
  */
 public record AutoFailover(Instant since, Optional<Instant> last, boolean suspended) {
     /**
-     * How long a primary acknowledges no write after it loses its replica. The mirror and the failover rules must use
-     * the same value.
+     * How long a primary delays the acknowledgement of writes after it loses its replica. The mirror and the failover
+     * rules must use the same value.
      */
     public static final int HOLD_SECONDS = 10;
 

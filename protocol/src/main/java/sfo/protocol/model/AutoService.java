@@ -16,15 +16,16 @@ import java.util.stream.Stream;
  *
  * @param name unique within the group
  * @param schedule a cron expression of five fields
- * @param zone the schedule's time zone, such as {@code Europe/Berlin}; a member with an older Java may not know it
- * @param retention the snapshots to keep: on the volume for a snap, or at the destination for a sync by streams, where
- *     the default is the newest only
+ * @param zone the schedule's time zone, such as {@code Europe/Berlin}; a member with an older Java might not recognize
+ *     the name
+ * @param retention which snapshots to keep. For a snap, it applies to the volume. For a sync that sends btrfs or ZFS
+ *     streams, it applies to the destination, which by default keeps only the newest snapshot
  * @param path for a sync or tier, the source directory relative to the volume's root; empty for the whole volume
  * @param destination for a sync or tier, a {@link Destination}; empty for other kinds
  * @param deletes whether a sync also deletes files at the destination
  * @param selection the files that a tier moves
  * @param since when the service was created or last enabled; runs that were due earlier do not count as missed
- * @param keepDeleted the days for which an rsync destination keeps deleted and overwritten files; empty if never chosen
+ * @param keepDeleted the days for which an rsync destination keeps deleted and overwritten files; empty if never set
  * @param secrets whether a sync copies passwords and CHAP secrets; empty for the default of {@link #copiesSecrets}
  */
 public record AutoService(
@@ -49,7 +50,10 @@ public record AutoService(
     private static final DateTimeFormatter STAMP =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
 
-    /** The plugin name for the tools of syncs and tiers. Their absence does not block a failover. */
+    /**
+     * The name of the plugin that covers the tools used by sync and tier services. A failover proceeds even if these
+     * tools are missing.
+     */
     public static final String COPYING = "auto-sync, auto-tier";
 
     /** The directories that hold secrets, snapshots and LUNs instead of users' files. */
@@ -228,7 +232,7 @@ public record AutoService(
                 secrets);
     }
 
-    /** A copy in which the options that are present replace the current ones. */
+    /** Returns a copy with the given options. An empty argument keeps the current value. */
     public AutoService withCopyOptions(Optional<Integer> days, Optional<Boolean> withSecrets) {
         return new AutoService(
                 name,
@@ -258,7 +262,10 @@ public record AutoService(
         return kind == Kind.SYNC && Destination.parse(destination).kind() == type;
     }
 
-    /** Whether the copy includes the volume's secrets. By default, a stream does and an rsync copy does not. */
+    /**
+     * Whether the copy includes the volume's secrets. By default, a btrfs or ZFS stream does and an rsync copy does
+     * not.
+     */
     public boolean copiesSecrets() {
         return secrets.orElse(syncsTo(Destination.Kind.BTRFS) || syncsTo(Destination.Kind.ZFS));
     }
@@ -269,13 +276,14 @@ public record AutoService(
         }
     }
 
-    /** The name of this service's snapshot for that time. */
+    /** Returns the name that this service gives to a snapshot taken at the given time. */
     public String snapshotAt(Instant at) {
         return snapshotPrefix() + STAMP.format(at);
     }
 
     /**
-     * The prefix of this service's snapshot names. For Previous Versions, Samba expects the date at the first "-20".
+     * The prefix of this service's snapshot names. A snap service replaces any "-20" in its own name, because Samba's
+     * Previous Versions takes the first "-20" in a snapshot's name as the start of the date.
      */
     private String snapshotPrefix() {
         return (kind == Kind.SNAP ? name.replace("-20", ".20") : name) + "-";

@@ -11,8 +11,8 @@ public final class AutomaticMac {
     private AutomaticMac() {}
 
     /**
-     * A deterministic, locally administered address ({@code 02:...}). It also depends on the members, because two pairs
-     * on one network may use the same group name.
+     * A deterministic, locally administered address ({@code 02:...}). The members' names are part of the hash, because
+     * two pairs on one network may use the same group name.
      */
     public static Mac of(String group, String slot, List<String> members) {
         String seed = group + "/" + slot + "/"

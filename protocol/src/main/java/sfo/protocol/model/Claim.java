@@ -32,8 +32,8 @@ public record Claim(long generation, String appliance, String id) implements Com
     }
 
     /**
-     * A claim with which an owner whose storage has failed cedes the group to its standby. It follows the same rules as
-     * a claim from {@link #givenBack}.
+     * Creates the claim that an owner uses to give the group to its standby after the owner's storage has failed. It
+     * follows the same rules as a claim from {@link #givenBack}.
      */
     public static Claim ceded(long generation, String to, String id) {
         return givenBack(generation, to, id + CEDED);
@@ -59,7 +59,9 @@ public record Claim(long generation, String appliance, String id) implements Com
         return generation == other.generation && !equals(other);
     }
 
-    /** Whether this claim has a higher generation, which it needs to replace the other. */
+    /**
+     * Whether this claim has a higher generation than {@code other}. A claim can replace only a claim that it outranks.
+     */
     public boolean outranks(Claim other) {
         return generation > other.generation;
     }

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /** SMB shares whose open files and locks survive a move or a failover, through Samba's persistent handles. */
 public final class ContinuousShares {
-    /** A member without this plugin serves them as ordinary shares. */
+    /** The plugin's name. A member without the plugin serves continuous shares as ordinary shares. */
     public static final String PLUGIN = "ContinuousShares";
 
     /** The key in {@link Share#options}, which is also Samba's parameter. */

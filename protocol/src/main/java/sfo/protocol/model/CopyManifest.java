@@ -13,14 +13,15 @@ import java.util.UUID;
 import sfo.protocol.json.Json;
 
 /**
- * Describes what one run of a sync service stored. It is kept with the copy.
+ * Describes what one run of a sync service stored. The manifest is kept with the copy.
  *
  * @param volumeIds the identity of each of the group's volumes that has one
  * @param complete false from the start of an rsync run until its end
  * @param pointInTime whether the copy was taken from a snapshot
  * @param owners false if the destination was found to drop the files' owners
  * @param checksums the SHA-256 of each file that accompanies an rsync copy, by its path below the manifest's directory
- * @param datasets the directory of each mounted ZFS child dataset, both relative to the volume
+ * @param datasets maps each mounted ZFS child dataset to its directory; dataset names and directories are relative to
+ *     the volume
  */
 public record CopyManifest(
         GroupDefinition group,
@@ -57,7 +58,7 @@ public record CopyManifest(
         return sha256(Json.bytes(this));
     }
 
-    /** @throws Invalid unless the text has the content that {@link #text} wrote */
+    /** @throws Invalid if the text is not an unmodified manifest, as written by {@link #text} */
     public static CopyManifest parse(String text) {
         try {
             JsonNode stored = Json.read(text.replaceFirst("^\\x{FEFF}", ""), JsonNode.class);

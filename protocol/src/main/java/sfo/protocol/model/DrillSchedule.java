@@ -7,6 +7,6 @@ import java.time.Instant;
  *
  * @param schedule a cron expression
  * @param zone the time zone of that expression
- * @param since when it was set; no drill is due for an earlier time
+ * @param since when the schedule was set; scheduled times before that are ignored
  */
 public record DrillSchedule(String schedule, String zone, Instant since) {}

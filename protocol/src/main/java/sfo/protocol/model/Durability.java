@@ -3,11 +3,11 @@ package sfo.protocol.model;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Which changes an SMB or NFS server stores before it acknowledges them (ADR 0010). */
+/** Which changes an SMB or NFS server writes to stable storage before it acknowledges them (ADR 0010). */
 public enum Durability {
     /** The server stores every change before it replies. */
     STRICT,
-    /** The server stores every SMB write before it replies, and anything that the client flushes. */
+    /** The server stores every SMB write before it replies. It stores other changes when the client flushes them. */
     RELAXED,
     /** The server stores a change before it replies only if the client asks for a flush or write-through. */
     CLIENT;
@@ -29,8 +29,8 @@ public enum Durability {
     }
 
     /**
-     * The share's effective durability. A continuous share never inherits {@link #CLIENT}, because its clients do not
-     * notice a failover.
+     * The share's effective durability. A continuous share never inherits {@link #CLIENT}. Its clients do not notice a
+     * failover, so they would not know that unflushed writes were lost.
      */
     public static Durability of(Share share, ServerSettings group) {
         return setOn(share)

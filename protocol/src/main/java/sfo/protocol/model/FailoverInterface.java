@@ -10,7 +10,8 @@ import java.util.Map;
  *
  * @param slot {@code fo0} or {@code fo1}; also the device name in the group's network namespace
  * @param addresses one or more, IPv4 and IPv6
- * @param gateways at most one per address family; used as the default route, and to test the link before opening
+ * @param gateways at most one per address family; used as the default route, and to test the link before the interface
+ *     is brought up
  * @param nics the NIC to use, by member
  */
 public record FailoverInterface(

@@ -7,11 +7,11 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * A part of an appliance that a health probe has found not to work.
+ * A failure that a health probe has found on an appliance.
  *
  * @param name the volume, server or failover interface
  * @param hangs whether requests go unanswered, instead of failing
- * @param text what is wrong, for people
+ * @param text a human-readable description
  */
 public record Fault(
         Kind kind,
@@ -21,31 +21,31 @@ public record Fault(
     public enum Kind {
         /** The device or file below a volume. */
         DISK,
-        /** The disk below a volume has failed, and its engine serves clients from the replica. */
+        /** The disk below a volume has failed, and the replication engine serves clients from the peer's replica. */
         DETACHED,
         /** The disk below a mirrored volume has failed some requests, and completes others. */
         MEDIA,
         /**
-         * The storage of a volume without a block mirror reports errors. A handover cannot avoid them without data
-         * loss.
+         * The storage of a volume without a block mirror reports errors. Handing the group to another appliance would
+         * either not help or lose data.
          */
         STORAGE,
-        /** Clients cannot create files on a volume whose storage works, as when it is full. */
+        /** Clients cannot create files on a volume although its storage works, for example because it is full. */
         UNWRITABLE,
         /** A daemon of a volume's mirror. */
         DAEMON,
-        /** A volume takes no writes, and no cause was found below its file system. */
+        /** A volume does not accept writes, and no cause was found below its file system. */
         VOLUME,
         /** A file system has failed its check. Every replica has the same damage. */
         DAMAGE,
-        /** A file system has recorded errors, and still takes writes. */
+        /** A file system has recorded errors, but still accepts writes. */
         ERRORS,
         SERVER,
         /** The NIC of a failover interface. */
         LINK,
         /** A probe could not run, so clients may or may not be affected. */
         UNKNOWN,
-        /** Anything else, including the kinds of a later release. */
+        /** Any other fault, including kinds that a later release adds. */
         OTHER;
 
         @JsonCreator
@@ -70,7 +70,7 @@ public record Fault(
         return kind.name().toLowerCase(Locale.ROOT) + ":" + name;
     }
 
-    /** Whether clients of this appliance cannot use the resource at all. */
+    /** Whether the fault makes the resource completely unusable for this appliance's clients. */
     @JsonIgnore
     public boolean isOutage() {
         return switch (kind) {

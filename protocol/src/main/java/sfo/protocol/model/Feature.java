@@ -25,13 +25,16 @@ public enum Feature {
     EXISTING_DATA,
     /** The agent accepts a new address, gateway or NIC for a failover interface. */
     INTERFACE_CHANGES,
-    /** The agent accepts the share names, paths and options for which {@link ShareOptions#beyondFirstRelease} is present. */
+    /**
+     * The agent accepts the share names, paths and options that the first release rejects; see
+     * {@link ShareOptions#beyondFirstRelease}.
+     */
     EXTENDED_SHARES,
     /** The agent stores a group's users and creates their Unix accounts. */
     GROUP_USERS,
     /** The agent creates and configures DRBD resources. */
     MANAGED_DRBD,
-    /** The agent stores which two members of a larger group have the replicas. */
+    /** The agent stores which two members of a group of three or more hold the replicas. */
     SPARES,
     /** The agent stores the automatic failover setting, holds writes after a link loss and fails over by itself. */
     AUTO_FAILOVER,

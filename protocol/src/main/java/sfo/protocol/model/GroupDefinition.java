@@ -20,16 +20,17 @@ import java.util.stream.Collectors;
  * @param home the member that normally serves the group
  * @param members two or more appliance names, in the order given at creation
  * @param witnesses appliances that vote on claims and never serve the group
- * @param former the previous quorum settings, which also apply until their change is complete; see {@link #agreed}
+ * @param former the previous quorum settings, which apply together with the new ones while a change is in progress; see
+ *     {@link #agreed}
  * @param patterns globs over {@link Volume#common} backings, such as {@code drbd:web-*}. Matching storage fails over
  *     only after it has been added as a volume
  * @param byKernel the protocols that a kernel server serves. All members use the same server, because file handles are
- *     specific to it
+ *     specific to the server implementation
  * @param domain the domain that the SMB server has joined
  * @param maintenance the members that are in maintenance, sorted; no move or undo goes to them
  * @param users the users that the group manages, sorted by name
  * @param retiredExportId the highest ID of an NFS export that was removed; 0 if there is none
- * @param replicas the active appliance and its standby, in a group that has or had spares, and empty in any other; see
+ * @param replicas the active appliance and its standby; empty if the group has never had spares; see
  *     {@link #replicaHolders}
  * @param units the user's own systemd units, in the order in which they start
  * @param servers empty for the defaults; see {@link #serverSettings}
@@ -226,7 +227,10 @@ public record GroupDefinition(
         return volumes.stream().filter(v -> v.name().equals(volumeName)).findFirst();
     }
 
-    /** A volume on a shared disk, if there is one. A silent member may still be writing to such a disk. */
+    /**
+     * A volume on a shared disk, if there is one. A member that has stopped responding might still be writing to such a
+     * disk.
+     */
     public Optional<Volume> sharedVolume() {
         return volumes.stream().filter(volume -> !volume.kind().hasReplica()).findFirst();
     }
@@ -250,7 +254,9 @@ public record GroupDefinition(
         return members.contains(member) && !replicaHolders().contains(member);
     }
 
-    /** The member to which {@code active} mirrors; empty if nothing is mirrored, or none has been chosen yet. */
+    /**
+     * The member to which {@code active} mirrors; empty if nothing is mirrored, or if no standby has been chosen yet.
+     */
     public Optional<String> standbyOf(String active) {
         return mirroredVolumes().isEmpty() || !replicaHolders().contains(active)
                 ? Optional.empty()
@@ -280,7 +286,10 @@ public record GroupDefinition(
         return agreed().stream().map(Terms::voters).toList();
     }
 
-    /** A fast membership test for {@link #voters}, because it runs for every incoming message. */
+    /**
+     * Whether the appliance is one of the {@link #voters}. This runs for every incoming message, so it avoids building
+     * the set.
+     */
     public boolean hasVoter(String appliance) {
         return terms().hasVoter(appliance)
                 || former.filter(terms -> terms.hasVoter(appliance)).isPresent();

@@ -37,7 +37,10 @@ public final class Invalid extends IllegalArgumentException {
                         what + " " + name + " does not exist", "check the name, or create it first")));
     }
 
-    /** Returns the exception's reason codes, which let a script distinguish the error from a typo. */
+    /**
+     * Returns the exception's reason codes, which let a script distinguish this error from a syntax error in the
+     * command.
+     */
     public static List<Reason> reasons(Throwable error) {
         return error instanceof Invalid invalid ? invalid.reasons : List.of();
     }

@@ -9,7 +9,8 @@ import java.util.regex.Pattern;
 
 /**
  * An iSCSI target. Either {@code initiators} or {@code clients} restricts logins; if both are empty, anyone can log in.
- * They cannot be combined, because some server versions require a match in both lists and others in either.
+ * The two lists cannot be combined, because some server versions require a login to match both, while others accept a
+ * match in either.
  *
  * @param name the name in commands, unique within the group
  * @param iqn the name for initiators, unique within the group

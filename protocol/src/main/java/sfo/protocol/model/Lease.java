@@ -8,7 +8,10 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
  */
 public record Lease(int seconds) {
     private static final int SHORTEST = 2;
-    /** The shortest lease that one confirmation a second can sustain, and that version 0.1.0 accepts. */
+    /**
+     * The shortest lease that stays valid when voters confirm it once a second. It is also the shortest lease that
+     * version 0.1.0 accepts.
+     */
     private static final int SHORTEST_ORDINARY = 4;
 
     private static final int LONGEST = 120;

@@ -1,9 +1,9 @@
 package sfo.protocol.model;
 
 /**
- * One request of an active appliance to keep serving for {@link Timings#EXTENDED_LEASE} while its agent is stopped.
+ * A request from an active appliance to keep serving for {@link Timings#EXTENDED_LEASE} while its agent is stopped.
  *
- * @param id never used twice
+ * @param id unique to this request
  */
 public record LeaseExtension(String appliance, String id) {
     /**

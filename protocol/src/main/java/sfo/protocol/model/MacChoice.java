@@ -2,7 +2,10 @@ package sfo.protocol.model;
 
 import java.util.Optional;
 
-/** How a failover interface gets its MAC. {@code mac} is present exactly for {@link Kind#GIVEN} and {@link Kind#AUTOMATIC}. */
+/**
+ * How a failover interface gets its MAC. {@code mac} is present for {@link Kind#GIVEN} and {@link Kind#AUTOMATIC}, and
+ * empty otherwise.
+ */
 public record MacChoice(Kind kind, Optional<Mac> mac) {
     public enum Kind {
         /** Locally administered, and derived from the group and slot when the group is created. */

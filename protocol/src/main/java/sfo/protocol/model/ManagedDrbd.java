@@ -31,15 +31,16 @@ public record ManagedDrbd(
     }
 
     /**
-     * A member's report, from which a new resource is planned.
+     * What one member reports so that a new DRBD resource can be planned.
      *
      * @param address its mirror address
      * @param bytes the size of its backing device
      * @param minors the minor numbers that are in use or configured for another resource
      * @param ports the ports that are in use or configured for another resource
-     * @param fileSystemBytes how much of the device an ext4, XFS or btrfs file system occupies; 0 without one
+     * @param fileSystemBytes how much of the device an ext4, XFS or btrfs file system occupies; 0 if there is no such
+     *     file system
      * @param encrypts whether its settings require a new resource to be encrypted
-     * @param sectorBytes the logical sector size of its backing device; 0 from a release that does not report it
+     * @param sectorBytes the logical sector size of its backing device; 0 if the member's release does not report it
      */
     public record Survey(
             String address,
@@ -68,7 +69,7 @@ public record ManagedDrbd(
         }
     }
 
-    /** The shared secret on its way to a replica. It is never printed. */
+    /** Wraps the shared secret that is sent to a replica, so that it is never printed. */
     public record Secret(String value) {
         @Override
         public String toString() {

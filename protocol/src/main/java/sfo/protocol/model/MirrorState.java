@@ -9,14 +9,15 @@ import java.util.Optional;
  * The state of one appliance's copy of a mirrored volume. Each change of {@code sync} is flushed to disk before
  * anything depends on it.
  *
- * @param since when {@code sync} last changed; for SOLO, LOST and INCONSISTENT, since when the copies may differ
+ * @param since when {@code sync} last changed; for SOLO, LOST and INCONSISTENT, the earliest time at which the copies
+ *     might have diverged
  * @param earlier whether {@code since} was recorded before the last boot, so that it cannot be compared with current
  *     times
  * @param bytesBehind how far the peer is behind; 0 if it is up to date or the amount is unknown
  * @param link the unique name of the current or last replication connection; empty if there was none
  * @param detail text for the operator, such as the export or an error
  * @param resync present during a resync whose progress is known; never stored
- * @param hold empty if the volume cannot hold writes until a vote; never stored
+ * @param hold empty if the volume does not support holding writes until a replica vote; never stored
  * @param copies empty if no other copy is known; never stored
  */
 public record MirrorState(
@@ -160,11 +161,14 @@ public record MirrorState(
     /** Whether a primary that loses its replica holds writes until the agent releases them (ADR 0011). */
     public enum Hold {
         OFF,
-        /** On a primary, the link is synchronous and holds writes. A replica will hold writes once it is promoted. */
+        /**
+         * On a primary: the link is synchronous, and writes are held if it fails. On a replica: the hold takes effect
+         * after promotion.
+         */
         ON,
         /** The primary's link lacks the requested hold setting or is not synchronous, or there is no link. */
         STALE,
-        /** The primary must continue without its replica, and waits for the release. */
+        /** The primary has to continue without its replica, and is waiting for the agent to release the held writes. */
         WAITING
     }
 

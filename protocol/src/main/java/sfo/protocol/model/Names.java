@@ -9,7 +9,7 @@ public final class Names {
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9_-]{0,30}[a-z0-9])?");
     private static final String LABEL = "[A-Za-z0-9]([A-Za-z0-9_-]*[A-Za-z0-9])?";
     private static final Pattern APPLIANCE = Pattern.compile(LABEL + "(\\." + LABEL + ")*");
-    /** The limit of both a Linux host name and a certificate's common name. */
+    /** The maximum length of a Linux host name, and also of a certificate's common name. */
     private static final int LONGEST_APPLIANCE = 64;
 
     private static final Pattern SHARE = Pattern.compile("[A-Za-z0-9]([A-Za-z0-9_.-]{0,78}[A-Za-z0-9])?");
@@ -88,7 +88,7 @@ public final class Names {
 
     /**
      * Validates the name of an SMB share: anything that Samba reads literally as a section name and that a client can
-     * put into a UNC path. Samba collapses repeated spaces.
+     * put into a UNC path. Repeated spaces are rejected, because Samba would collapse them.
      *
      * @return {@code value}, unchanged
      */

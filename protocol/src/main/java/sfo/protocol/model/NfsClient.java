@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * One access rule of an NFS export, written as in exports(5): {@code 10.0.0.5(rw,no_root_squash)}.
  *
  * @param host an address, network, host name, wildcard, {@code @netgroup}, or {@code *} for everyone
- * @param settings what the rule sets, named like the share options. The share supplies the rest.
+ * @param settings the rule's own settings, with the same keys as share options. Other settings come from the share.
  */
 public record NfsClient(String host, Map<String, String> settings) {
     /** In the order of precedence of exports(5). */
@@ -35,7 +35,7 @@ public record NfsClient(String host, Map<String, String> settings) {
     public static final String ANON_GID = "Anonymous_Gid";
     public static final String VERSIONS = "Protocols";
 
-    /** An option and the setting that it stands for. An option that ends with "=" takes the setting's value. */
+    /** Maps an exports(5) option to a setting. If the option ends with "=", the setting's value follows the "=". */
     private record Word(String option, String key, String value) {}
 
     private static final List<Word> WORDS = List.of(
@@ -119,7 +119,8 @@ public record NfsClient(String host, Map<String, String> settings) {
     }
 
     /**
-     * Converts a user or group ID to its unsigned form: both servers read -2 as 4294967294.
+     * Converts a user or group ID to its unsigned form. For example, Ganesha and the kernel server both read -2 as
+     * 4294967294.
      *
      * @throws Invalid unless the number is decimal and fits in 32 bits
      */

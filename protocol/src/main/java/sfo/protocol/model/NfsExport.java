@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
  *
  * @param rules the first rule that matches a client applies. Empty if the share has only a list of addresses with equal
  *     rights, or is open to everyone.
- * @param v3Path what NFSv3 clients mount; empty if they cannot
- * @param v4Path what NFSv4 clients mount; empty if they cannot
+ * @param v3Path the path that NFSv3 clients mount; empty if NFSv3 is not offered
+ * @param v4Path the path that NFSv4 clients mount; empty if NFSv4 is not offered
  */
 public record NfsExport(Share share, List<NfsClient> rules, Optional<String> v3Path, Optional<String> v4Path) {
     /** The option that holds a rule for each entry of {@link Share#clients}, separated by spaces. */
@@ -92,7 +92,7 @@ public record NfsExport(Share share, List<NfsClient> rules, Optional<String> v3P
     /**
      * The path without repeated or trailing slashes.
      *
-     * @throws Invalid unless it is absolute and safe in the configuration of both servers
+     * @throws Invalid unless it is absolute and safe in the configuration of both Ganesha and the kernel server
      */
     public static String mountPath(String text) {
         String path = text.contains("//") || text.endsWith("/")

@@ -11,11 +11,12 @@ import java.util.stream.Stream;
 /**
  * The NFS exports of one server, checked for conflicts as they are added.
  *
- * <p>One mount path may lie below another only if the directories are nested in the same way. Both servers reach the
- * inner export through the outer export's directory, and Ganesha does not start if that lookup fails.
+ * <p>One mount path may lie below another only if the directories are nested in the same way. Ganesha and the kernel
+ * server both reach the inner export through the outer export's directory, and Ganesha does not start if that lookup
+ * fails.
  */
 public final class NfsExports {
-    /** Ganesha serves a second mount path as another export, whose ID is this number minus the share's. */
+    /** Ganesha serves a second mount path as another export, whose ID is this number minus the share's ID. */
     private static final int ID_LIMIT = 65536;
 
     private record Mount(String path, Share share, boolean v3, boolean v4) {
@@ -135,8 +136,8 @@ public final class NfsExports {
     }
 
     private void requireNested(Mount outer, Mount inner, Mount added) {
-        // Nesting does not matter here: an NFSv3 mount does not pass through an outer NFSv4-only path, unless the
-        // kernel server has bound that path to a directory.
+        // Allow an NFSv3-only path below an NFSv4-only path, because an NFSv3 mount does not pass through the outer
+        // export. The kernel server is the exception: it binds any outer path other than / to a directory.
         if (!inner.v4 && !outer.v3 && (!kernel || outer.path.equals("/"))) {
             return;
         }

@@ -7,7 +7,7 @@ import java.util.Locale;
  * The network device that carries a failover interface on one member.
  *
  * @param ipvlan whether a shared device gets an ipvlan, which uses the device's own MAC address
- * @param noMacTest whether the agent must not test the switch port with another MAC address
+ * @param noMacTest true to skip testing whether the switch port accepts another MAC address
  */
 public record Nic(
         String device,
@@ -17,7 +17,10 @@ public record Nic(
     public enum Use {
         /** A macvlan or ipvlan on top of the device, which the host keeps using. */
         SHARED,
-        /** The device is reserved for the group, and may move into its network namespace. Refused if it is in use. */
+        /**
+         * The device is reserved for the group, and can be moved into the group's network namespace. The agent refuses
+         * a device that is already in use.
+         */
         SPARE
     }
 
@@ -29,7 +32,7 @@ public record Nic(
         this(device, use, false, false);
     }
 
-    /** @throws Invalid unless {@code text} is a device, followed by options that fit together */
+    /** @throws Invalid unless {@code text} is a device, followed by a valid combination of options */
     public static Nic parse(String text) {
         String[] parts = text.split(",", 2);
         return switch (parts.length == 1 ? "shared" : parts[1].toLowerCase(Locale.ROOT)) {

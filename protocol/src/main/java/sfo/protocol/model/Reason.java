@@ -5,10 +5,10 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Why a failover would be refused or lossy, or something else needs an operator.
+ * A problem that would block a failover, could lose data, or needs an operator's attention.
  *
  * @param code stable, upper case with dashes, such as {@code MIRROR-BEHIND}
- * @param text what is wrong, where, on what evidence
+ * @param text describes the problem, its location and the evidence
  * @param mend the next command to type, or what to do
  * @param resource the name of the one resource that is concerned, such as {@code unit:db.service}; or empty
  * @param seconds the longest time that the condition can last, if it ends by itself

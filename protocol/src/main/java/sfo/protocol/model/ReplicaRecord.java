@@ -4,7 +4,8 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.Comparator;
 
 /**
- * A voter's record of which replica is up to date (ADR 0011). Only the owner of a claim issues records under it.
+ * A voter's record of which replica is up to date (ADR 0011). Each record belongs to a claim, and is issued by that
+ * claim's owner.
  *
  * @param sequence orders the records of one claim
  * @param current the standby that has every acknowledged write; empty if every replica is outdated

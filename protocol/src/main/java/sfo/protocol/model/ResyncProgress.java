@@ -6,7 +6,8 @@ import java.util.Optional;
 /**
  * How far the current phase of a resync has come.
  *
- * @param phase {@link #COMPARING} or {@link #COPYING}; not an enum, so that a phase of a later release can be read
+ * @param phase {@link #COMPARING} or {@link #COPYING}; a string, so that this release can read phases that a later
+ *     release adds
  * @param totalBytes can grow while clients write; 0 until it is known
  * @param bytesPerSecond the recent rate; 0 if it has not been measured yet, or if the resync is stalled
  */

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 /**
  * The settings of a group's SMB and NFS servers.
  *
- * @param relaxed whether the servers may acknowledge changes other than writes before they are stored
+ * @param relaxed whether the servers may acknowledge a change before it is on disk; data writes are not affected
  * @param nfsLease how long an NFSv4 client can be silent without losing its locks, in seconds
  * @param nfs3Locks whether NFSv3 clients can lock files. It is turned on when a group is created
  * @param clientDurability whether the servers store a change at once only if the client asks for that
@@ -22,8 +22,8 @@ public record ServerSettings(
     public static final int LONGEST_LEASE = 180;
 
     /**
-     * The defaults, with an NFS lease of 90 s. Linux renews a lease after two thirds of it, and the last third must
-     * cover a network break of 25 s plus the next TCP retransmission.
+     * The defaults, with an NFS lease of 90 s. A Linux client renews its lease when two thirds of it have passed. The
+     * remaining third must cover a network outage of 25 s plus the next TCP retransmission.
      */
     public static final ServerSettings DEFAULT = new ServerSettings(false, 90);
 

@@ -37,8 +37,8 @@ public record ServiceRun(
     }
 
     /**
-     * The service's kind, path and destination. Services that had the same name share a history, and this text tells
-     * their runs apart.
+     * The service's kind, path and destination. A service shares its history with any earlier service of the same name,
+     * and this text distinguishes their runs.
      */
     public static String taskOf(AutoService service) {
         return (service.kind() + " /" + service.path() + " " + service.destination()).strip();

@@ -43,17 +43,20 @@ public record Share(
         }
     }
 
-    /** Whether any client may write to the {@link #directory} itself. */
+    /** Whether at least one client may write to the {@link #directory} itself. */
     public boolean takesWrites() {
         return (!readOnly || options.containsKey("write list")) && !path.contains("%");
     }
 
-    /** Whether some client may be allowed to change something in the share. */
+    /** Whether the share might give at least one client write access. */
     public boolean allowsChanges() {
         return !readOnly || options.containsKey("write list") || options.containsKey(NfsExport.RULES);
     }
 
-    /** The shared directory, relative to the volume's root. For a path such as {@code homes/%S}, its fixed part. */
+    /**
+     * The shared directory, relative to the volume's root. For a path such as {@code homes/%S}, returns the part before
+     * the first variable.
+     */
     public String directory() {
         if (path.isEmpty()) {
             return "data";

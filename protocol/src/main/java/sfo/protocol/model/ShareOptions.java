@@ -63,7 +63,10 @@ public final class ShareOptions {
 
     private ShareOptions() {}
 
-    /** The first part of a share that needs {@link Feature#EXTENDED_SHARES}, such as {@code option "vfs objects"}. */
+    /**
+     * Describes the share's first name, path or option that needs {@link Feature#EXTENDED_SHARES}, for example
+     * {@code option "vfs objects"}. Empty if the first release accepts the share.
+     */
     public static Optional<String> beyondFirstRelease(Share share) {
         if (!FIRST_RELEASE_NAME.matcher(share.name()).matches()) {
             return Optional.of("name \"" + share.name() + "\"");

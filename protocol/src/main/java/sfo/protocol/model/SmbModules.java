@@ -31,7 +31,10 @@ public final class SmbModules {
                         !share.options().getOrDefault(PREVIOUS_VERSIONS, "no").equalsIgnoreCase("no"));
     }
 
-    /** The shares as they are served: an SMB share shows the snapshots of its volume's snapshot services. */
+    /**
+     * Returns the shares with Previous Versions configured. An SMB share shows the snapshots that snap services take of
+     * its volume.
+     */
     public static List<Share> withPreviousVersions(GroupDefinition group, List<Share> shares) {
         Map<String, String> fileSystems = new HashMap<>();
         group.services().stream()

@@ -9,7 +9,10 @@ import java.util.stream.Collectors;
  * leaves it alone unless a letter or {@code $(} follows. See smb.conf(5), "Variable substitutions".
  */
 public final class SmbVariables {
-    /** The share's name, the user, the user's primary group and domain, and the client's address. */
+    /**
+     * The letters of the variables that are allowed in a path. They stand for the share's name, the user, the user's
+     * primary group and domain, and the client's address.
+     */
     public static final String IN_PATHS = "SUuGgDI";
 
     private static final Pattern VARIABLE = Pattern.compile("%([A-Za-z]|\\$(?=\\())");

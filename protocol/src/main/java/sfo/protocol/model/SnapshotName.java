@@ -50,7 +50,10 @@ public record SnapshotName(String label, String kind, Instant takenAt) {
         return isRequested(id) ? parse(id).orElseThrow().label : id;
     }
 
-    /** The stored name. Samba expects the date at the first "-20". */
+    /**
+     * The stored name. Any "-20" in the label is replaced, because Samba takes the first "-20" as the start of the
+     * date.
+     */
     public String id() {
         return label.replace("-20", ".20") + (kind.isEmpty() ? "" : "." + kind) + "-" + STAMP.format(takenAt);
     }

@@ -6,7 +6,8 @@ import java.util.List;
 
 /**
  * The timings on which safety depends. They are part of the peer protocol, because every member relies on the others
- * using the same values. The class does not load if one of the inequalities at its end is broken.
+ * using the same values. The static initializer checks how the timings relate to each other, and throws if a constraint
+ * is violated.
  */
 public final class Timings {
     /** The interval between a member's heartbeats. */
@@ -24,16 +25,16 @@ public final class Timings {
     /** A replica records the loss of its link after this long without traffic. */
     public static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(3);
 
-    /** A primary whose replica vanishes acknowledges no write for this long before it continues standalone. */
+    /** After losing its replica, a primary stops acknowledging writes for this long, and then continues standalone. */
     public static final Duration PRIMARY_TIMEOUT = Duration.ofSeconds(4);
 
     /** A replica is up to date if its primary was proved down within this time after the link was lost. */
     public static final Duration PROOF_WINDOW = Duration.ofSeconds(3);
 
     /**
-     * How long a primary acknowledges no write after losing its replica, if automatic failover relies on timing instead
-     * of a vote. In every group, it also limits how long clients wait for the agent to disconnect the replicas of the
-     * group's other volumes.
+     * How long a primary delays the acknowledgement of writes after losing its replica, if automatic failover relies on
+     * timing instead of a vote. With or without automatic failover, this is also the limit on how long clients wait for
+     * the agent to disconnect the replicas of the group's other volumes.
      */
     public static final Duration WRITE_HOLD = Duration.ofSeconds(AutoFailover.HOLD_SECONDS);
 
@@ -46,7 +47,7 @@ public final class Timings {
      */
     public static final Duration SUSPICION = Duration.ofSeconds(2);
 
-    /** How long the receiver of a handover permit may use it, counted from its request. */
+    /** How long a handover permit is valid, counted from the moment when the receiver requested it. */
     public static final Duration PERMIT = Duration.ofSeconds(15);
 
     /** The interval at which a receiver that is still starting asks for its permit to be extended. */

@@ -64,7 +64,10 @@ public record UnixAccounts(List<User> users, List<Group> groups) {
         return found;
     }
 
-    /** Whether the user exists and has exactly the memberships that the group manages. */
+    /**
+     * Whether the user and its Unix groups exist, and the user is in all of its supplementary groups and none of its
+     * former groups.
+     */
     public boolean has(GroupUser wanted) {
         return user(wanted.name()).isPresent()
                 && wanted.groups().keySet().stream()

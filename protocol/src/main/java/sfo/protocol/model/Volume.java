@@ -141,7 +141,10 @@ public record Volume(
         return managedDrbd.map(ManagedDrbd::devices).orElse(backing).getOrDefault(member, "");
     }
 
-    /** Whether the agents set up and control its block mirror: the built-in one, or managed DRBD. */
+    /**
+     * Whether the agents set up and control the volume's block mirror. True for the built-in mirror and for managed
+     * DRBD.
+     */
     public boolean hasManagedMirror() {
         return managedDrbd.isPresent() || kind() instanceof VolumeKind.BuiltIn;
     }
@@ -186,17 +189,17 @@ public record Volume(
         return kind() instanceof VolumeKind.BySnapshots;
     }
 
-    /** Whether the built-in mirror copies it in the background, so that the replica is not crash-consistent. */
+    /** Whether the built-in mirror copies the volume in the background. If so, the replica is not crash-consistent. */
     public boolean mirrorsAsynchronously() {
         return mode == Mode.ASYNCHRONOUS && kind() instanceof VolumeKind.BuiltIn;
     }
 
-    /** The backing, for the kinds that have the same one on every member. */
+    /** The backing, if this kind of volume has the same backing on every member. */
     public Optional<String> common() {
         return kind().commonBacking();
     }
 
-    /** Whether it is a ZFS pool, which is imported where the volume is served. */
+    /** Whether the volume is a whole ZFS pool, which the active appliance imports. */
     public boolean hasPool() {
         return fileSystem == FileSystem.ZFS && dataset().isEmpty();
     }

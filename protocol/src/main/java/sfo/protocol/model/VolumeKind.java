@@ -5,11 +5,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How a volume's data reaches the other members. It is derived from the prefix of the {@linkplain Volume#backing backing},
- * and is itself neither stored nor sent. Rules ask for a property of the kind; adapters select a back end with {@link #accept}.
+ * How a volume's data reaches the other members. The kind is derived from the prefix of the
+ * {@linkplain Volume#backing backing}, and is itself neither stored nor sent. Decision rules query the kind's
+ * properties, and adapters select a back end with {@link #accept}.
  */
 public sealed interface VolumeKind {
-    /** One method for each kind, so that the compiler finds every place that a new kind must handle. */
+    /** One method for each kind, so that the compiler finds every place that must handle a new kind. */
     interface Visitor<T> {
         T builtIn(BuiltIn kind);
 
@@ -56,7 +57,7 @@ public sealed interface VolumeKind {
         return false;
     }
 
-    /** The name by which the host's own configuration could start the storage at boot. */
+    /** The name to look for in the host's own configuration, to detect storage that the host starts at boot. */
     default Optional<String> hostName() {
         return Optional.empty();
     }
@@ -162,7 +163,10 @@ public sealed interface VolumeKind {
         }
     }
 
-    /** Part of a pool that each member has, replicated by sending snapshots. It has no size of its own. */
+    /**
+     * A volume inside a storage pool, replicated by sending snapshots. Each member has its own pool. The volume has no
+     * size of its own.
+     */
     sealed interface BySnapshots extends VolumeKind {
         /** The command that verifies the pool's checksums. */
         String scrubCommand();

@@ -17,7 +17,7 @@ public sealed interface BackupMessage extends PeerMessage {
     record Hello(String producer) implements BackupMessage {}
 
     /**
-     * Tells a peer which of its backups is the newest that has been stored and verified here. Sent after a hello or a
+     * Identifies the newest of the receiver's backups that the sender has stored and verified. Sent after a hello or a
      * transfer.
      */
     record Holds(Optional<Copy> newest) implements BackupMessage {}
@@ -27,7 +27,7 @@ public sealed interface BackupMessage extends PeerMessage {
     /** Offers a backup by its header. The receiver replies with {@link Need}. */
     record Offer(long epoch, long sequence, String header) implements BackupMessage {}
 
-    /** @param parts positions in the header's list of parts; empty if the payload is known */
+    /** @param parts positions in the header's list of parts; empty if the sender already has the whole payload */
     record Need(long epoch, long sequence, List<Integer> parts) implements BackupMessage {}
 
     /** @param parts the requested parts, by position */

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param start present in the first request only
  * @param received how many events the caller has shown or answered
  * @param reply the answer to the last of those events, if it was a question
- * @param detach whether the operator has left
+ * @param detach whether the operator has detached from the command
  */
 public record ForwardedCommand(String id, Optional<Start> start, long received, Optional<Reply> reply, boolean detach) {
     public static final String PATH = "/forwarded";
@@ -51,8 +51,8 @@ public record ForwardedCommand(String id, Optional<Start> start, long received, 
     /**
      * The response.
      *
-     * @param events those after the ones that the caller has received
-     * @param refusal empty unless the agent does not know the command, or does not run it
+     * @param events the events that the caller has not received yet
+     * @param refusal the error if the agent does not know the command or refuses to run it; otherwise empty
      */
     public record Events(List<Event> events, String refusal) {
         public static Events refused(String why) {

@@ -31,11 +31,13 @@ public sealed interface GroupMessage extends PeerMessage {
      * @param standingBy whether the sender has none of the group's resources up, and runs no operation on it
      * @param mark a nonce for this heartbeat, which receivers echo in {@code heard}
      * @param heard the last mark received from each appliance; it proves that this heartbeat is newer than that mark
-     * @param abstains whether the sender may have lost claims, so that this heartbeat confirms none
+     * @param abstains whether the sender might have lost stored claims; if so, this heartbeat does not confirm any
+     *     claim
      * @param leased whether the sender owns the group under an isolation lease
      * @param connections clients' TCP connections to the failover addresses, for a survivor to reset
-     * @param leavesFor the member to which the sender is handing the group over, so that it can prepare; or empty
-     * @param autoStopped why the sender starts no more automatic failovers; or empty
+     * @param leavesFor the member to which the sender is handing the group over, so that the member can prepare;
+     *     otherwise empty
+     * @param autoStopped why the sender has stopped failing over automatically; empty if it has not
      * @param replicas the record that the sender has stored; empty from an agent that stores none
      * @param health empty from an older agent, from a witness, and before the first probe
      * @param extensions the extended leases that the sender has stored: an entry for the sender is a request, and an
@@ -248,10 +250,12 @@ public sealed interface GroupMessage extends PeerMessage {
     /**
      * Asks for a vote on the sender's claim. A voter stores the claim before it grants its vote.
      *
-     * @param definitionVersion the version by which the sender counts votes; a voter with another version refuses. 0
-     *     from older agents
-     * @param heard the last mark that the sender received from the voter, which refuses a delayed proposal
-     * @param basis empty from older agents, and if the sender does not rely on its replica being current
+     * @param definitionVersion the version of the definition that the sender uses to count votes. A voter with a
+     *     different version refuses the proposal. 0 from older agents
+     * @param heard the last mark that the sender received from the voter. The voter uses it to detect and refuse a
+     *     delayed proposal
+     * @param basis the evidence that the sender's replica is up to date; empty if the sender does not rely on that, or
+     *     is an older agent
      */
     record Propose(
             String from,
@@ -265,7 +269,7 @@ public sealed interface GroupMessage extends PeerMessage {
          * The sender's evidence that its replica is up to date. A voter checks it against its {@link ReplicaRecord}.
          */
         public enum Basis {
-            /** The active appliance stopped when replication did. */
+            /** The active appliance went down at the same time as replication stopped. */
             TIMING,
             /** The sender's {@link ReplicaRecord} names the sender as up to date. */
             RECORD,
@@ -294,7 +298,7 @@ public sealed interface GroupMessage extends PeerMessage {
      *
      * @param highest the voter's highest claim: the proposed one, if it was accepted
      * @param replicas the voter's record, if it has one
-     * @param refusal why the voter refused, for people; empty if it did not, and from older agents
+     * @param refusal a human-readable reason for the refusal; empty if the voter accepted, or is an older agent
      */
     record Acknowledge(
             String from,
@@ -315,8 +319,8 @@ public sealed interface GroupMessage extends PeerMessage {
         }
 
         /**
-         * Whether this answer is a vote for the claim. The claim must also be the proposed one, because a refusal of
-         * another proposal can name the same claim as the highest.
+         * Whether this answer is a vote for the claim. Comparing {@code highest} is not enough, because the refusal of
+         * a different proposal can also report this claim as the highest.
          */
         public boolean grants(Claim claim) {
             return proposed.equals(claim) && highest.equals(claim);
@@ -333,13 +337,14 @@ public sealed interface GroupMessage extends PeerMessage {
 
     /**
      * Requests an offered permit, or its extension. The permit's validity counts from when this request was sent, so
-     * network delays cannot make it outlast the giver's wait.
+     * the permit expires before its issuer stops waiting, however long the network delays the messages.
      */
     record AskPermit(String from, String group, Claim claim, String nonce) implements GroupMessage {}
 
     /**
-     * Permits the receiver to serve the group. It must open the interfaces within {@code validMillis} of its request,
-     * by its own monotonic clock. The sender has stopped serving, and receives mirrored writes at {@code targets}.
+     * Permits the receiver to serve the group. The receiver must bring the interfaces up within {@code validMillis} of
+     * requesting the permit, by its own monotonic clock. The sender has stopped serving, and receives mirrored writes
+     * at {@code targets}.
      *
      * @param movedBy who asked for the move, for the receiver's history; empty for an undo
      */
@@ -387,11 +392,12 @@ public sealed interface GroupMessage extends PeerMessage {
     }
 
     /**
-     * Asks the active appliance to run an operator's request. It is sent once.
+     * Asks the active appliance to run an operator's request. The message is never resent.
      *
-     * @param id comes back in the progress and in the result
+     * @param id echoed in the progress reports and in the result
      * @param claim the claim under which the receiver must be serving
-     * @param heard the receiver's mark that the sender last heard; a request that was delayed is not run
+     * @param heard the last heartbeat mark that the sender got from the receiver. The receiver uses it to detect a
+     *     delayed request, which it does not run
      */
     record Forward(
             String from,

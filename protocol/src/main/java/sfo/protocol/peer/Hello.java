@@ -13,7 +13,7 @@ import sfo.protocol.model.Claim;
  *
  * @param version the agent's version
  * @param bootIdentity changes with every boot, but not when the agent restarts
- * @param uid identifies the actor system, and changes when that restarts
+ * @param uid identifies the actor system, and changes when the actor system restarts
  * @param cluster empty until the appliance has joined or formed a cluster
  * @param members the appliance's view of that cluster, including itself
  * @param openSaga whether an operation such as a failover or undo is running
@@ -38,7 +38,7 @@ public record Hello(
     /**
      * A cluster's identity, which its founder chooses and the other members adopt.
      *
-     * @param formedAt by the founder's clock
+     * @param formedAt when the cluster was formed, by the founder's clock
      */
     public record Cluster(String id, Instant formedAt) implements Comparable<Cluster> {
         private static final Comparator<Cluster> OLDEST_FIRST =

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Redeems a join token. It is posted as JSON to the join port, which answers with a {@link Grant}, or with another
- * status than 200 and the reason as text. Fields are append-only.
+ * Redeems a join token. It is posted as JSON to the join port. On success, the response is a {@link Grant}. Otherwise
+ * it has a status other than 200, with the reason as text. Fields are append-only.
  *
  * @param publicKey the new appliance's RSA key, as Base64 of its X.509 encoding
  */

@@ -30,7 +30,10 @@ public sealed interface MirrorMessage extends PeerMessage {
     /** The primary has reached the export, and waits for {@link Begun} before it copies anything. */
     record Begins(String from, String group, Volume volume, Claim claim, Target target) implements MirrorMessage {}
 
-    /** The secondary has durably marked its replica as inconsistent for the resync, unless it refuses. */
+    /**
+     * The secondary has durably marked its replica as inconsistent, so the resync can start. If {@code refused} is
+     * present, the secondary has refused the resync instead.
+     */
     record Begun(String from, String group, Target target, Optional<String> refused) implements MirrorMessage {}
 
     /** Tells the secondary to record that its replica is up to date over this link. */
@@ -57,7 +60,10 @@ public sealed interface MirrorMessage extends PeerMessage {
         }
     }
 
-    /** Asks for work on a replica's backing, before or after its creation. {@link ReplicaCreated} is the answer. */
+    /**
+     * Asks the receiver to check or change a replica's backing, before or after the replica is created.
+     * {@link ReplicaCreated} is the answer.
+     */
     record PrepareReplica(String from, String group, Volume volume, Action action) implements MirrorMessage {
         public enum Action {
             /** Verify that the backing is unused and empty. */
@@ -109,13 +115,13 @@ public sealed interface MirrorMessage extends PeerMessage {
     /**
      * Asks an up-to-date replica to adopt the volume's new size. {@link ReplicaResized} is the answer.
      *
-     * @param link the link that the primary has just ended, with its writes paused; if empty, the message only asks
+     * @param link the link that the primary has just closed after pausing its writes. If empty, the message only asks
      *     whether the receiver has stored the new size
      */
     record ResizeReplica(String from, String group, String id, Volume volume, Claim claim, Optional<String> link)
             implements MirrorMessage {}
 
-    /** @param target the replica's new export, if a link was named */
+    /** @param target the replica's new export, if the request named a link */
     record ReplicaResized(String from, String group, String id, Optional<Target> target, Optional<String> refused)
             implements MirrorMessage {}
 

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Peer messages that are sent to the hello port on the storage network, while the cluster's transport does not work.
+ * Carries peer messages to the hello port on the storage network when the cluster's normal transport is down.
  *
- * @param deaf whether the sender receives nothing from the receiver through that transport
+ * @param deaf true if no messages from the receiver are reaching the sender over the normal transport
  */
 public record Relay(boolean deaf, List<Envelope> messages) {
     public static final String PATH = "/relay";

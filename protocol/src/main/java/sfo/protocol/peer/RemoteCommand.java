@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * A read-only command for another agent, posted as JSON to its hello port. Fields are append-only.
  *
- * @param width of the caller's terminal, in columns
+ * @param width the width of the caller's terminal, in columns
  */
 public record RemoteCommand(List<String> arguments, int width) {
     public static final String PATH = "/command";

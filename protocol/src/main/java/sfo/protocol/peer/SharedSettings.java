@@ -45,7 +45,8 @@ public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardSt
 
     /**
      * @param domain the DNS domain that is appended to an appliance's name; may be empty
-     * @param readToken the token's SHA-256 in hex, like the operator token; empty while no token is needed
+     * @param readToken the SHA-256 of the read token, in hex; empty if no token is needed. The operator token is stored
+     *     in the same form
      */
     public record Dashboard(boolean remote, int port, String domain, String readToken, String operatorToken) {
         public static final Dashboard OFF = new Dashboard(false, 7802, "", "", "");

@@ -33,7 +33,7 @@ public record SnapshotRequest(Verb verb, String group, String volume, String id,
      * A part of an image. The bytes between the requested offset and this part's offset are zero.
      *
      * @param data in Base64
-     * @param size of the whole image
+     * @param size the size of the whole image
      */
     public record Chunk(long offset, String data, long size) {
         public Chunk {

@@ -3,11 +3,11 @@ package sfo.protocol.peer;
 import java.util.Objects;
 
 /**
- * Asks for the certificate of the caller's dashboard, and is answered with a {@link RenewalRequest.Reply}. The issuer takes
- * the name and the address from its own settings. Fields are append-only.
+ * Asks for the certificate of the caller's dashboard, and is answered with a {@link RenewalRequest.Reply}. The issuer
+ * takes the name and the address from its own settings. Fields are append-only.
  *
  * @param publicKey an RSA key, as Base64 of its X.509 encoding
- * @param domain to append to the caller's name for a further host name; may be empty
+ * @param domain appended to the caller's name to form an additional host name in the certificate; may be empty
  */
 public record WebCertificateRequest(String publicKey, String domain) {
     public static final String PATH = "/web-certificate";

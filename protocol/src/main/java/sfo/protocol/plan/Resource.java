@@ -72,11 +72,11 @@ public sealed interface Resource {
 
     /**
      * The local copy is the primary under {@code claim}: its export to the former primary is closed, and its device is
-     * ready to mount. Refused if the volume has seen a higher claim or is inconsistent. Reverting makes it idle again,
-     * or a secondary that has lost its primary.
+     * ready to mount. The step fails if the volume has recorded a higher claim or is inconsistent. Reverting the step
+     * returns the copy to being idle, or to being a secondary that has lost its primary.
      *
-     * @param guarded whether the former owner may still be running. The step then fails unless the shared disk itself
-     *     blocks that appliance's writes
+     * @param guarded for a volume on a shared disk, whether the former owner might still be running. If so, the step
+     *     succeeds only if the disk itself blocks that appliance's writes
      */
     record PrimaryVolume(
             String group,
@@ -91,7 +91,8 @@ public sealed interface Resource {
         }
 
         /**
-         * Returns a copy with the flag set. If loss is accepted, a replica in a resync may revert to its earlier state.
+         * Returns a copy with the given {@code lossAccepted}. If loss is accepted, a replica whose resync is unfinished
+         * may be rolled back to its state before the resync.
          */
         public PrimaryVolume withLossAccepted(boolean accepted) {
             return new PrimaryVolume(group, volume, appliance, claim, guarded, accepted);
@@ -189,8 +190,8 @@ public sealed interface Resource {
     }
 
     /**
-     * The ZFS pool on a primary volume is imported, its root dataset mounted at {@code mountPoint} and the others below
-     * it; its property {@code sfo:claim} is {@code claim}. Reverting exports the pool.
+     * The ZFS pool on a primary volume is imported. Its root dataset is mounted at {@code mountPoint}, and the other
+     * datasets below that. The property {@code sfo:claim} is {@code claim}. Reverting exports the pool.
      */
     record ImportedPool(String group, Volume volume, String mountPoint, Claim claim) implements Resource, OfVolume {
         @Override
@@ -247,7 +248,7 @@ public sealed interface Resource {
 
     /**
      * A filter lets traffic pass the interface, in either direction, only while the lease is valid. Reverting removes
-     * it.
+     * the filter.
      */
     record IsolationLease(String group, String slot) implements Resource {
         @Override
@@ -290,9 +291,9 @@ public sealed interface Resource {
      * @param mounts the mount points, by volume name
      * @param state the directory on a group's volume that holds the user database, SID and machine account
      * @param domain the domain that the server has joined
-     * @param settings empty in a plan of version 0.1.0 or earlier; an upgraded agent must not restart the server of
-     *     such a plan
-     * @param mixed the names of the shares whose files NFS clients reach too
+     * @param settings empty if release 0.1.0 or earlier made the plan. In that case, an upgraded agent must leave the
+     *     server running
+     * @param mixed the names of the shares whose files are also exported over NFS
      */
     record SmbServer(
             String group,
@@ -335,7 +336,7 @@ public sealed interface Resource {
      *
      * @param kernel whether to use the kernel server instead of NFS-Ganesha
      * @param settings as in {@link SmbServer}
-     * @param mixed the names of the exports whose files SMB clients reach too
+     * @param mixed the names of the exports whose files are also shared over SMB
      */
     record NfsServer(
             String group,
@@ -447,8 +448,8 @@ public sealed interface Resource {
     }
 
     /**
-     * The interface is up, and its link is verified by an ARP request to the gateway, if any. It has no routes yet, so
-     * no client has been served if a step fails before the interfaces open. Reverting takes it down.
+     * The interface is up, and its link is verified by an ARP request to the gateway, if any. The interface has no
+     * routes yet, so it cannot serve clients until a later step opens it. Reverting takes the interface down.
      */
     record RaisedInterface(
             String group,
@@ -456,7 +457,10 @@ public sealed interface Resource {
             String appliance,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Fallback> fallback)
             implements Resource {
-        /** How the link is verified if the gateway answers neither the failover interface nor its NIC. */
+        /**
+         * How to verify the link if the gateway does not answer requests from either the failover interface or the
+         * underlying NIC.
+         */
         public enum Fallback {
             NEIGHBOUR,
             CARRIER
@@ -512,7 +516,10 @@ public sealed interface Resource {
         }
     }
 
-    /** Exactly these services may run here. Reverting ends their runs, and waits until they have closed their files. */
+    /**
+     * These auto-services, and no others, may run on this appliance. Reverting stops any that are running, and waits
+     * until they have closed their files.
+     */
     record AutoServices(String group, List<AutoService> services) implements Resource {
         @Override
         public String title() {
@@ -525,7 +532,7 @@ public sealed interface Resource {
         }
     }
 
-    /** One of the user's own systemd units runs in the group's network namespace. Its revert stops the unit. */
+    /** One of the user's own systemd units runs in the group's network namespace. Reverting stops the unit. */
     record SystemdUnit(String group, String unit) implements Resource {
         @Override
         public String title() {

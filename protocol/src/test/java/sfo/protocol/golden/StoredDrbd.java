@@ -9,7 +9,7 @@ import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.MirrorMessage;
 
-/** Samples of what managed DRBD volumes store and send, by the name of their golden file. */
+/** Sample events and messages for managed DRBD volumes, keyed by golden file name. */
 final class StoredDrbd {
     private static final Volume VOLUME = Stored.GROUP
             .volumes()

@@ -13,7 +13,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Plan;
 
-/** Samples of what planned moves and maintenance store and send, by the name of their golden file. */
+/** Sample events and messages for planned moves and maintenance, keyed by golden file name. */
 final class StoredMoves {
     private static final Requests.Operator BY = new Requests.Operator(0, "root", "kernel update");
 

@@ -22,7 +22,10 @@ import sfo.protocol.model.ServerSettings;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.plan.Resource;
 
-/** Samples of what spares, automatic failover, drills, units and server settings store and send, by the name of their golden file. */
+/**
+ * Sample events and messages for spares, automatic failover, drills, units and server settings, keyed by golden file
+ * name.
+ */
 final class StoredProtection {
     private StoredProtection() {}
 

@@ -14,7 +14,7 @@ class TimingsTest {
                 .isInstanceOf(IllegalStateException.class);
     }
 
-    /** A member of an earlier release relies on these timings during a rolling upgrade. */
+    /** A member that runs an earlier release relies on these timings during a rolling upgrade. */
     @Test
     void keepsTheReleasedValues() {
         assertThat(Stream.of(Timings.PROOF_WINDOW, Timings.PRIMARY_TIMEOUT, Timings.WRITE_HOLD, Timings.PERMIT)
