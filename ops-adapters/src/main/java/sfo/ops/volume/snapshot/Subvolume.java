@@ -157,8 +157,9 @@ final class Subvolume extends SnapshotStore {
     }
 
     /**
-     * Compares the subvolume's UUID with the recorded one. If they do not match, as after an upgrade or an interrupted
-     * promotion, the volume's snapshots can still prove ownership.
+     * Compares the subvolume's UUID with the recorded one. They can differ after an upgrade or an interrupted
+     * promotion, so on a mismatch the volume's snapshots are used to decide whether the subvolume belongs to the
+     * volume.
      */
     @Override
     boolean isTaken(Call call) throws HostException {
@@ -355,7 +356,7 @@ final class Subvolume extends SnapshotStore {
 
     // --- Removal
 
-    /** Also saves an unchanged subvolume if it has nested subvolumes. */
+    /** A subvolume that has nested subvolumes cannot be deleted, so it is set aside even if it is unchanged. */
     @Override
     void leave(String as, Call call) throws HostException {
         if (!exists(call)) {

@@ -26,22 +26,29 @@ import sfo.ops.exec.Streaming;
 import sfo.ops.volume.fs.SubvolumeTree;
 
 /**
- * The versions of a btrfs subvolume. On a primary they are in its {@code .snapshots}. A replica has no such place, and
- * stores them beside the replication snapshots.
+ * The versions (auto-snap snapshots) of a btrfs subvolume. A primary keeps them in the subvolume's {@code .snapshots}
+ * directory. A replica has no writable subvolume, so it stores them beside the replication snapshots.
  *
- * <p>They are moved one by one. Replacing {@code .snapshots} as a whole would break replication: a former primary's
- * snapshots have placeholders in that directory, so it could not apply a stream that removes it.
+ * <p>When the role changes, the versions are moved one by one. Replacing the whole {@code .snapshots} directory would
+ * break replication: a former primary's snapshots have placeholders in that directory, so that appliance could not
+ * apply a stream that removes the directory.
  */
 final class SubvolumeVersions implements Versions {
     private static final Logger LOG = LoggerFactory.getLogger(SubvolumeVersions.class);
 
-    /** How long a promotion waits for the versions. The rest appear while the volume is served. */
+    /**
+     * How long a promotion waits for the versions to be moved into the volume. Any that remain are moved in the
+     * background.
+     */
     private static final Duration RESTORE_WAIT = Duration.ofMillis(500);
 
-    /** The thread that may move versions into each volume. Instances of this class are short-lived. */
+    /**
+     * For each volume, the thread that is allowed to move versions into it. The map is static because instances of this
+     * class are short-lived.
+     */
     private static final Map<Path, Thread> RESTORING = new ConcurrentHashMap<>();
 
-    /** Held for each move. It is fair, so that a demotion waits for one move only. */
+    /** Held while one version is moved. The lock is fair, so a demotion waits for at most one move. */
     private static final ReentrantLock MOVING = new ReentrantLock(true);
 
     private final Exec exec;
@@ -125,7 +132,10 @@ final class SubvolumeVersions implements Versions {
                 List.of("btrfs", "send", "-q", "-p", replication.resolve(common).toString(), snapshot.toString()));
     }
 
-    /** btrfs accepts a truncated stream, so a version is copied to its place only after the transport confirmed its end. */
+    /**
+     * btrfs accepts a truncated stream. A version is therefore received into a staging directory, and copied to its
+     * final place only after the transport has confirmed that the stream is complete.
+     */
     @Override
     public void receive(String version, SnapshotStore.Source stream, Call call) throws IOException, HostException {
         makeDirectory(stored);
@@ -137,7 +147,8 @@ final class SubvolumeVersions implements Versions {
             transfer.onProgress();
         } catch (HostException e) {
             transfer.onProgress();
-            // The pool may be full. btrfs frees the space in the background, and replication needs it at once.
+            // The transfer might have filled the pool, and replication needs the space at once. Delete the partial
+            // snapshot, and wait until btrfs has freed the space in the background.
             deleteSnapshots(incoming, call);
             exec.need(call, "btrfs", "filesystem", "sync", incoming.toString());
             exec.need(call, "btrfs", "subvolume", "sync", incoming.toString());
@@ -165,8 +176,9 @@ final class SubvolumeVersions implements Versions {
     }
 
     /**
-     * Reads what a transfer will read. With relatime, the first read changes the volume, and after the last snapshot
-     * that would look like unreplicated data.
+     * Updates the access times of the files that a transfer will read. Call this before taking a snapshot. With
+     * relatime, the first read of a file modifies the volume, and a modification after the snapshot would look like
+     * unreplicated data.
      */
     void updateAccessTimes() throws HostException {
         for (String version : list(live)) {
@@ -206,7 +218,7 @@ final class SubvolumeVersions implements Versions {
                 }
             }
         } catch (HostException e) {
-            // The data is served without its history. The next promotion tries again.
+            // Serve the volume without the remaining versions. The next promotion tries again.
             LOG.warn("Cannot move the snapshots in {} to {}: {}", stored, live, e.getMessage());
         }
     }
@@ -238,7 +250,7 @@ final class SubvolumeVersions implements Versions {
         }
     }
 
-    /** Removes everything outside the volume. */
+    /** Deletes the versions and marker files that are stored outside the volume. */
     void deleteAll(Call call) throws HostException {
         deleteSnapshots(incoming, call);
         deleteSnapshots(stored, call);

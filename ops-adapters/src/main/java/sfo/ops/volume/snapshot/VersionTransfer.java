@@ -17,16 +17,16 @@ import sfo.ops.autoservice.SnapServices;
 import sfo.ops.exec.Streaming;
 
 /**
- * Both ends of the exchange that gives a replica the primary's {@link Versions}. It precedes a replication snapshot on
- * the same connection, and only if the replica announced {@link #SUPPORTED}.
+ * Both ends of the exchange that gives a replica the primary's {@link Versions}. The exchange runs before a replication
+ * snapshot is sent, on the same connection. It runs only if the replica announced {@link #SUPPORTED}.
  *
  * <p>The primary lists its versions. The replica removes those that have expired and lists the rest. The primary then
  * sends the missing ones, each with its name. An empty name ends each of these three lists.
  */
 final class VersionTransfer {
     /**
-     * The replica adds this marker to its snapshot names, where an older primary ignores it. The primary sends it to
-     * start the exchange.
+     * The replica adds this marker to the list of snapshot names that it sends. An older primary ignores the extra
+     * entry. A newer primary sends the marker back to start the exchange.
      */
     static final String SUPPORTED = "+versions";
 
@@ -46,7 +46,8 @@ final class VersionTransfer {
             throws IOException, HostException {
         Versions versions = volume.versions();
         List<String> here = versions.names(call.get());
-        // Send even an empty list if an operator has destroyed the last version, so that the replica drops it too.
+        // Skip the exchange if there are no versions. But if an operator has destroyed the last version, send the empty
+        // list, so that the replica deletes that version too.
         if (here.isEmpty() && !Files.exists(volume.path().resolve(SnapServices.CHANGED))) {
             return Optional.empty();
         }
@@ -84,7 +85,8 @@ final class VersionTransfer {
     }
 
     /**
-     * Gives up the versions that a failed connection was sending, so that they cannot block replication.
+     * Stops trying to send the versions that were in transit when a connection failed, so that they cannot block
+     * replication.
      *
      * @return false if no version was involved
      */

@@ -9,13 +9,17 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Streaming;
 
 /**
- * The snapshots of auto-snap on one side of a volume that is replicated by snapshots. They are called versions here, to
- * tell them from the snapshots that replication itself takes. A version has the same name on both sides.
+ * The auto-snap snapshots on the primary or the replica of a snapshot-replicated volume. This package calls them
+ * versions, to distinguish them from the snapshots that replication itself takes. A version has the same name on both
+ * sides.
  */
 interface Versions {
     List<String> names(Call call) throws HostException;
 
-    /** The versions that both sides are known to have had. Only these are removed when the primary lacks them. */
+    /**
+     * The versions that are known to have existed on both sides. If the primary lacks a version, the replica deletes it
+     * only if it is in this set.
+     */
     Set<String> shared(Call call) throws HostException;
 
     void markShared(String version, Call call) throws HostException;
@@ -28,13 +32,16 @@ interface Versions {
      */
     List<String> sendable(String common, Optional<String> next, Call call) throws HostException;
 
-    /** The changes since {@code previous}, the version that was just sent, or else since {@code common}. */
+    /**
+     * Streams {@code version} incrementally. The base is {@code previous}, the version that was just sent, or
+     * {@code common} if none was sent.
+     */
     Streaming send(String version, String common, Optional<String> previous) throws HostException;
 
-    /** The stream of replication snapshot {@code next}, after {@code previous} was sent. */
+    /** Streams the replication snapshot {@code next}. {@code previous} is the last version that was sent before it. */
     Streaming sendAfter(String next, String common, String previous) throws HostException;
 
-    /** On a replica: receives a version, which exists afterwards only if all of it arrived. */
+    /** On a replica: receives a version. The version is created only if the whole stream arrives. */
     void receive(String version, SnapshotStore.Source stream, Call call) throws IOException, HostException;
 
     /** On a replica: deletes the version. */

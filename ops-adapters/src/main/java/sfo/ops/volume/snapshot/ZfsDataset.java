@@ -156,7 +156,10 @@ final class ZfsDataset extends SnapshotStore {
         return options;
     }
 
-    /** Deletes the dataset. That is safe, because the owner property protects a foreign dataset. */
+    /**
+     * Deletes the dataset. A dataset that belongs to anything else is left alone, because the deletion checks the owner
+     * property.
+     */
     @Override
     void unprepare(Call call) throws HostException {
         deleteAll(call);
@@ -274,7 +277,8 @@ final class ZfsDataset extends SnapshotStore {
     @Override
     boolean isAsIn(String snapshot, Call call) throws HostException {
         if (!isNewest(snapshot, call)) {
-            // Report a change, because a rollback would destroy another tool's later snapshot.
+            // Another tool has taken a later snapshot, which a rollback would destroy. Report the dataset as changed,
+            // so that it is not rolled back.
             return false;
         }
         String now = take(List.of(), call);
@@ -315,8 +319,8 @@ final class ZfsDataset extends SnapshotStore {
     }
 
     /**
-     * Recreates the replica as a clone of the last common snapshot, and promotes it so that it owns the snapshots up to
-     * that one.
+     * Recreates the replica as a clone of the last common snapshot. Then runs {@code zfs promote}, so that the clone
+     * owns that snapshot and all earlier ones.
      */
     private void goOnWithout(String kept, Call call) throws HostException {
         if (!zfs.isThere(dataset, call)) {
@@ -345,7 +349,7 @@ final class ZfsDataset extends SnapshotStore {
         }
     }
 
-    /** Refused if the dataset has children. */
+    /** Fails if the dataset has child datasets. */
     @Override
     void deleteAll(Call call) throws HostException {
         if (!zfs.isThere(dataset, call) || isTaken(call)) {
@@ -469,7 +473,10 @@ final class ZfsDataset extends SnapshotStore {
         }
     }
 
-    /** A token can name any snapshot on this host, so only an unfinished snapshot of this volume is sent. */
+    /**
+     * A resume token could name any snapshot on this host, so accept it only if it names an unfinished snapshot of this
+     * volume.
+     */
     @Override
     Optional<Rest> rest(String token, Call call) throws HostException {
         if (!TOKEN.matcher(token).matches()) {
@@ -494,8 +501,8 @@ final class ZfsDataset extends SnapshotStore {
     }
 
     /**
-     * Only the first stream is forced ({@code -F}). It overwrites the newly created dataset, and any snapshot taken of
-     * it since.
+     * Uses {@code -F} only for the first stream, which must overwrite the newly created dataset and any snapshots of
+     * it.
      */
     @Override
     void receive(String name, Source stream, Call call) throws IOException, HostException {

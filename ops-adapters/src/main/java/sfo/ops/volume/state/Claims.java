@@ -12,7 +12,9 @@ public final class Claims {
         refuseStale("volume " + record.volume().name(), record.group(), record.seen(), claim);
     }
 
-    /** @throws HostException if {@code claim} is lower than {@code seen}, or another one of the same generation */
+    /**
+     * @throws HostException if {@code claim} is lower than {@code seen}, or is a different claim of the same generation
+     */
     public static void refuseStale(String what, String group, Claim seen, Claim claim) throws HostException {
         if (seen.isNone() || claim.equals(seen)) {
             return;
@@ -33,8 +35,10 @@ public final class Claims {
     }
 
     /**
-     * Whether a primary that was promoted under {@code claim} is still in place. The active appliance gets a higher claim
-     * without a restart after an abandoned failover or a resolved conflict, and its next link records that claim.
+     * Whether a primary that was promoted under {@code claim} is still valid, given that the volume has recorded
+     * {@code seen}. A higher claim of the same appliance also counts. After an abandoned failover or a resolved
+     * conflict, the active appliance gets a higher claim without restarting, and its next mirror link records that
+     * claim.
      */
     public static boolean continues(Claim seen, Claim claim) {
         return seen.equals(claim) || (seen.outranks(claim) && seen.appliance().equals(claim.appliance()));

@@ -10,7 +10,7 @@ import sfo.ops.exec.Durable;
 /**
  * A durable flag beside a mirror record.
  *
- * @param meaning a sentence for whoever finds the file
+ * @param meaning the file's content, which explains the flag to an administrator
  */
 public record MarkerFile(Path file, String meaning) {
     /** Whether the marker exists. Also true if that cannot be determined. */

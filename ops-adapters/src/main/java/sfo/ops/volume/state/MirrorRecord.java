@@ -24,12 +24,12 @@ import sfo.protocol.model.Volume;
  * @param claim the claim under which the volume has its role
  * @param seen the highest claim ever seen; a lower one is refused
  * @param session the session of the current or last export between primary and replica; empty if there was none
- * @param base on a replica, the session whose interruption left this content, so that a primary that tracked its later
- *     writes can send only those; "?" if unknown, empty if there is none
+ * @param base on a replica, the interrupted session from which its current content comes. If the primary has tracked
+ *     its writes since that session, it can send only those writes. "?" if unknown, empty if there is none
  * @param target on a primary, the current or last mirror target; on a replica, the target offered to a primary that has
  *     not started mirroring
  * @param prior the state before this replica was promoted, for undoing the promotion
- * @param boot the ID of the boot in which this state was entered, and whose clock gave {@code since}
+ * @param boot the ID of the boot in which this state was entered and {@code since} was recorded
  */
 public record MirrorRecord(
         int version,
@@ -57,7 +57,7 @@ public record MirrorRecord(
         Objects.requireNonNull(base, "base");
     }
 
-    /** A replica before its promotion. */
+    /** The state of a replica before its promotion. */
     public record Prior(Role role, Claim claim, Sync sync, Instant since, String boot) {
         public Prior {
             Objects.requireNonNull(role, "role");
@@ -170,9 +170,9 @@ public record MirrorRecord(
     }
 
     /**
-     * Rejects a request that still names the replaced disk. A primary may send one after the new disk is prepared but
-     * before the definition names it. Compares paths, because a blank disk without a serial number has no other
-     * identity.
+     * Rejects a request that still names the replaced disk. A primary can send such a request after the new disk has
+     * been prepared, but before the definition is updated. Compares paths, because a blank disk without a serial number
+     * has no other identity.
      */
     public void refuseFormerDisk(String self, Volume asked) throws HostException {
         if (sync == Sync.NEW && !volume.device(self).equals(asked.device(self))) {

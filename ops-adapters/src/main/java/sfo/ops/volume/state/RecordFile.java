@@ -101,8 +101,8 @@ public final class RecordFile {
     }
 
     /**
-     * Records that the link is alive, without an fsync. A time that is lost in a power cut only makes the replica look
-     * older.
+     * Records that the link is alive, without an fsync. Losing the timestamp in a power cut is safe, because that only
+     * makes the replica look older than it is.
      */
     public void alive(Instant when) throws HostException {
         try {
