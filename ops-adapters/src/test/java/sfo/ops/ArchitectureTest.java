@@ -27,7 +27,7 @@ class ArchitectureTest {
             .resideInAPackage("sfo.ops.api")
             .should()
             .onlyDependOnClassesThat(resideInAnyPackage("sfo.ops.api", "sfo.protocol..", "java..", "org.jspecify..")
-                    // A host exposes its mirrors, whose interface stays in the volume package.
+                    // Exception: a host exposes its mirrors, but the Mirror interface is in the volume package.
                     .or(belongToAnyOf(sfo.ops.volume.Mirror.class)));
 
     @ArchTest

@@ -55,7 +55,7 @@ final class Leftovers {
 
     static void remove(Path directory) throws Exception {
         if (!Files.exists(Path.of("/proc/self"))) {
-            // Only the quick tier runs outside Linux, and it leaves only files.
+            // Outside Linux, only the quick tests run, and they leave nothing behind but files.
             run("rm", "-rf", directory);
             return;
         }

@@ -12,7 +12,7 @@ import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.model.Volume.LinkLoss;
 import sfo.protocol.model.Volume.Mode;
 
-/** Definitions with the values that most tests do not care about. */
+/** Creates sample definitions, with defaults for the values that most tests do not care about. */
 public final class Samples {
     public static final String GROUP = "g1";
     public static final int MIRROR_PORT = 10809;
@@ -51,7 +51,7 @@ public final class Samples {
         return guestShare(name, id, path, Map.of());
     }
 
-    /** A share that an importer has found, at this path of volume tank. */
+    /** Converts a share that an importer has found into a share at the given path on volume tank. */
     public static Share imported(Import.Found found, String name, int id, String path) {
         return new Share(
                 name,

@@ -34,8 +34,8 @@ import sfo.testing.SimulatedDisk;
 /**
  * The base of tests that change this machine. Each test has a directory and network namespaces of its own, so tests run
  * concurrently. The processes, mounts and loop devices that use them are removed afterwards. A test must be
- * {@code @Isolated} if it keeps a copy of the machine's mounts, or if it fails when another test briefly copies its
- * mounts.
+ * {@code @Isolated} if it keeps a mount namespace alive, because that holds copies of other tests' mounts. The same
+ * applies if the test would fail while another test's mount namespace briefly holds its mounts.
  */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Execution(ExecutionMode.CONCURRENT)
@@ -105,7 +105,7 @@ public abstract class Sandbox {
                 .until(condition);
     }
 
-    /** Runs a program that must succeed, and returns its output. A list stands for its elements. */
+    /** Runs a program that must succeed, and returns its output. A list argument is expanded into its elements. */
     public static String run(Object... argv) {
         return unchecked(() -> EXEC.need(call(300), arguments(argv), ""));
     }
@@ -115,12 +115,14 @@ public abstract class Sandbox {
         return unchecked(() -> EXEC.run(call(300), arguments(argv), ""));
     }
 
-    /** Runs a script in {@link #dir}, and returns its stripped output. The arguments begin with {@code $0}. */
+    /**
+     * Runs a script in {@link #dir}, and returns its stripped output. The first argument is {@code $0} in the script.
+     */
     public final String sh(String script, Object... arguments) {
         return run("env", "-C", dir, "sh", "-ec", script, List.of(arguments)).strip();
     }
 
-    /** Starts a program that runs until the test ends. Its output includes its errors. */
+    /** Starts a program that runs until the test ends. Its standard error is merged into its standard output. */
     public final Process spawn(Object... argv) throws IOException {
         Process process = new ProcessBuilder(arguments(argv))
                 .directory(dir.toFile())

@@ -22,7 +22,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
 
     private volatile UnaryOperator<List<String>> started = argv -> argv;
 
-    /** The adapter must use this, so that the tests can replace its commands. */
+    /** The adapter must run its commands through this instance, so that the tests can replace its commands. */
     protected final Exec exec = new Exec(argv -> started.apply(argv));
 
     @FunctionalInterface
@@ -39,7 +39,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
         revert(before);
     }
 
-    /** Simulates an agent that is killed during each revert, one command later each time. */
+    /** Simulates killing the agent during repeated reverts. Each attempt runs one more command before the kill. */
     @Test
     void aRepeatedlyInterruptedRevertEventuallyCompletes() throws Exception {
         Facts before = inspect();
@@ -76,7 +76,7 @@ public abstract class CommandsContract<R extends Resource> extends AdapterContra
         revert(before);
     }
 
-    /** The call for tests with failing commands. An adapter that retries does so until this call's deadline. */
+    /** The call for tests with failing commands. Its deadline limits how long an adapter retries. */
     protected Call faultyCall() {
         return call(30);
     }

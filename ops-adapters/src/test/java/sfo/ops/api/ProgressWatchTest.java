@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** Waits in virtual time, within a call of 30 s. */
+/** The tests use virtual time, and a call with a deadline of 30 s. */
 class ProgressWatchTest {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
     private static final long MIB = 1 << 20;

@@ -31,7 +31,10 @@ import sfo.protocol.model.ServiceRun;
 import sfo.testing.LongTest;
 import sfo.testing.Scripts;
 
-/** Tiering, and the ownership of destinations, with real rsync. A script stands in for ssh, and runs the remote command or an rsync daemon locally. */
+/**
+ * Tests tiering and the ownership of destinations with real rsync. A script stands in for ssh, and runs the remote
+ * command or an rsync daemon locally.
+ */
 @Timeout(120)
 @LongTest
 class ArchiveTest {

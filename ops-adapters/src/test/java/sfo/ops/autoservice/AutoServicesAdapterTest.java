@@ -25,7 +25,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AutoServices;
 import sfo.testing.HostTest;
 
-/** Enabled services can run, and none keeps running after the group is released. */
+/** Tests that enabled services can run, and that no service keeps running after the group is released. */
 @HostTest
 class AutoServicesAdapterTest extends AdapterContract<AutoServices> {
     private static final AutoService SCRUB = Services.of(Kind.SCRUB);

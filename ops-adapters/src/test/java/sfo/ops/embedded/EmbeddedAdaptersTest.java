@@ -119,7 +119,8 @@ class EmbeddedAdaptersTest extends AdapterContract<Resource> {
     }
 
     /**
-     * Includes directories, with empty content. Takes the lock, because the mirrors write records in the background.
+     * Returns the content of every file. Directories are included with empty content. Takes the lock, because the
+     * mirrors write records in the background.
      */
     private Map<Path, byte[]> files() throws IOException {
         return pair.world.locked(this::readFiles);

@@ -3,7 +3,7 @@ package sfo.ops.exec;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Starts a JVM that stands for an agent, so that a test can kill it. */
+/** Starts a JVM that stands in for an agent, so that a test can kill it. */
 final class AgentProcess {
     private AgentProcess() {}
 

@@ -56,7 +56,10 @@ class ExecTest {
         assertThat(child()).isEqualTo(ProcessHandle.current());
     }
 
-    /** The JDK's helper refuses a running JVM after an update. The {@code jdk} slice repeats this on a newer JDK. */
+    /**
+     * After a JDK update, the new jspawnhelper refuses to start processes for a JVM that is still running. The
+     * {@code jdk} test slice repeats this test on a newer JDK.
+     */
     @Test
     void commandsAreStartedWithoutTheJdksHelper() throws HostException {
         assertThat(new Exec().run(call(), "true").ok()).isTrue();
@@ -146,7 +149,7 @@ class ExecTest {
         assertThat(exec.run(call(), List.of("true"), much).exit()).isZero();
     }
 
-    /** During an exec, a process has no readable environment to identify it by. */
+    /** Orphans are identified by their environment, which cannot be read while a process is in exec. */
     @Test
     void findsAnOrphanDuringItsExec() throws Exception {
         for (int n = 0; n < 200; n++) {
@@ -163,7 +166,7 @@ class ExecTest {
         }
     }
 
-    /** A scan misses the processes that are forked while it runs. */
+    /** A single scan is not enough, because it misses processes that are forked while it runs. */
     @Test
     void orphansThatForkMeanwhileAreEndedToo() throws Exception {
         ProcessBuilder orphan = new ProcessBuilder(

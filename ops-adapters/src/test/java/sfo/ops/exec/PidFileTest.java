@@ -21,7 +21,7 @@ class PidFileTest {
         PidFile daemon = new PidFile(file, identified::add);
         Process first = new ProcessBuilder("cat").start();
         try (var input = first.getOutputStream()) {
-            // The echo shows that the exec has finished.
+            // Wait until the process echoes a byte, which shows that its exec has finished.
             input.write('x');
             input.flush();
             assertThat(first.getInputStream().read()).isEqualTo('x');

@@ -17,7 +17,10 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.testing.HostTest;
 
-/** Nothing stays suspended, whichever process dies. The directory "suspended" stands for the kernel's state. */
+/**
+ * Tests that a suspension is always lifted, whichever process dies. The directory "suspended" stands in for the
+ * kernel's state.
+ */
 @Timeout(60)
 @HostTest
 class SuspensionTest {

@@ -18,7 +18,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.testing.HostTest;
 
-/** No limit interrupts a repair or a resize. Scripts stand in for the tools. */
+/** Tests that timeouts never interrupt a repair or a resize. Scripts stand in for the tools. */
 @Timeout(60)
 @HostTest
 class UninterruptedCommandsTest {

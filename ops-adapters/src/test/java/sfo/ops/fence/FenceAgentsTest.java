@@ -74,7 +74,7 @@ class FenceAgentsTest {
         });
     }
 
-    /** OpenIPMI's simulator, whose power switch ends a process. */
+    /** Uses OpenIPMI's simulator, which simulates a power-off by ending a process. */
     @Test
     @HostTest
     void cutsPowerThroughManagementController() throws Exception {

@@ -19,7 +19,7 @@ import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
 
-/** The probes of one volume on real file systems. The scripts run in its root. */
+/** Tests a volume's health probes on real file systems. The test scripts run in the volume's root. */
 @HostTest
 class UnwritableVolumeTest extends Sandbox {
     private Path point() {

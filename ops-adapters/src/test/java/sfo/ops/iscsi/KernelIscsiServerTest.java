@@ -122,7 +122,7 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
         assertThat(host.io(OTHER, target, 1, "read 0 512").out()).contains("read 512/512");
     }
 
-    /** The client's ends of its connections. */
+    /** Returns the client-side address and port of each established connection. */
     private String connections() {
         return host.client("sh", "-c", "ss -Htn state established | awk '{ print $3 }'")
                 .out();
@@ -199,7 +199,7 @@ class KernelIscsiServerTest extends CommandsContract<IscsiServer> {
         assertThat(host.processes()).isEmpty();
     }
 
-    /** Includes a target without a portal, and one in another portal group. */
+    /** The cases include a target without a portal, and a target in another portal group. */
     @ParameterizedTest
     @ValueSource(strings = {"tpgt_1/lun/lun_0", "tpgt_2"})
     void reportsAndPreservesTheHostsOwnTarget(String part) throws Exception {

@@ -42,7 +42,7 @@ final class Reserver {
         call("iscsi_destroy_context", session);
     }
 
-    /** Always with the same session identifier, which is part of a registration. */
+    /** Always logs in with the same session identifier (ISID), because the target identifies a registration by it. */
     private Pointer logIn() throws HostException {
         Pointer session = library.getFunction("iscsi_create_context").invokePointer(new Object[] {name});
         call("iscsi_set_isid_random", session, 0x4242, 0);

@@ -14,7 +14,7 @@ import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
 
-/** The scanner reads every btrfs of this machine, so no other test may mount one meanwhile. */
+/** The scanner reads every btrfs file system on this machine, so no other test may mount btrfs while this test runs. */
 @HostTest
 @Isolated
 class SubvolumeScanTest extends Sandbox {

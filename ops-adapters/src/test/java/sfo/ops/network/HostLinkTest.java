@@ -35,7 +35,7 @@ import sfo.protocol.plan.Resource.IsolationLease;
 import sfo.protocol.plan.Resource.OpenInterface;
 import sfo.testing.HostTest;
 
-/** An appliance as a client of its own failover addresses. */
+/** Tests that an appliance can connect to its own failover addresses. */
 @HostTest
 class HostLinkTest extends Sandbox {
     private static final int PORT = 4450;

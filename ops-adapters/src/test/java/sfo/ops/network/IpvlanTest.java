@@ -26,7 +26,7 @@ import sfo.protocol.plan.Resource.GroupHost;
 import sfo.protocol.plan.Resource.IsolationLease;
 import sfo.protocol.plan.Resource.OpenInterface;
 
-/** A failover interface that uses its NIC's own MAC address, on a port that drops any other. */
+/** Tests a failover interface that uses its NIC's own MAC address, on a switch port that drops other MAC addresses. */
 @OnOwnKernel
 class IpvlanTest extends Sandbox {
     private static final FailoverInterface IPVLAN = TestNetwork.on("eth0,ipvlan");

@@ -33,7 +33,7 @@ import sfo.testing.Invariants;
 /** Checks which frames pass a failover interface with a lease, in both directions. The link stays up throughout. */
 @HostTest
 class LeaseAdapterTest extends Sandbox {
-    /** ARP, PROFINET, and one for experiments (IEEE 802). */
+    /** The EtherTypes of ARP, PROFINET and IEEE 802 local experiments. */
     private static final List<Integer> PROTOCOLS = List.of(0x0806, 0x8892, 0x88b5);
 
     private static final String CLIENTS_MAC = "02:00:00:00:0c:0c";
@@ -104,8 +104,8 @@ class LeaseAdapterTest extends Sandbox {
     }
 
     /**
-     * Sends one frame of each protocol in each direction, and waits until the client's have reached the appliance's
-     * port.
+     * Sends one frame of each protocol in each direction, and waits until the client's frames have reached the
+     * appliance's port.
      */
     private void send(int number) throws HostException {
         for (int protocol : PROTOCOLS) {
@@ -149,7 +149,7 @@ class LeaseAdapterTest extends Sandbox {
         passFor(MINUTE);
         send(3);
 
-        // Frames arrive in order, so the missing earlier ones were dropped.
+        // Frames arrive in order. Once the last frames have arrived, any earlier frame that is missing was dropped.
         until(() -> Collections.frequency(numbers(wire.frames, MAC), 3) >= PROTOCOLS.size());
         assertThat(numbers(wire.frames, MAC)).containsExactly(1, 1, 1, 3, 3, 3);
         for (RawSocket socket : inHost) {

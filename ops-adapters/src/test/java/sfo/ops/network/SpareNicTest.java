@@ -43,8 +43,9 @@ class SpareNicTest extends Sandbox {
         ClosedInterface closedStep = moves
                 ? new ClosedInterface(lan.groupA, TestNetwork.on("eth1,spare,no-mac-test"), "a")
                 : this.closedStep;
-        // If the NIC will stay, bring it up once before recording its state. The kernel attaches a queue at the first
-        // link-up, and removes it only when the NIC moves.
+        // If the NIC will stay in the host's namespace, bring it up once before recording its state. The kernel
+        // attaches a qdisc at the first link-up and removes it only when the NIC changes namespace, so a revert could
+        // not remove it.
         ip(lan.a, moves ? "" : "link set eth1 up", "link set eth1 " + state);
         String host = lan.dump("a");
         Facts before = closed.inspect(closedStep, call());

@@ -29,7 +29,9 @@ import sfo.protocol.plan.Resource.GroupHost;
 import sfo.protocol.plan.Resource.OpenInterface;
 import sfo.testing.HostTest;
 
-/** What a client sees when another appliance opens the interface: where its packets go, and its old connections. */
+/**
+ * Tests where a client's packets go, and what happens to its connections, when another appliance opens the interface.
+ */
 @HostTest
 class TakeoverTest extends Sandbox {
     private final TestNetwork lan = new TestNetwork(this);

@@ -57,8 +57,8 @@ public final class TestNetwork {
     static final Cidr GATEWAY6 = Cidr.parse("fd77::1/64");
 
     /**
-     * The next interface index. Each NIC gets its own, because the adapters match the interfaces of all groups on this
-     * machine to NICs by index.
+     * The next interface index. Indexes must be unique across namespaces, because the adapters look at the interfaces
+     * of every group on this machine, and find each one's NIC by index.
      */
     private static final AtomicInteger INDEX = new AtomicInteger();
 
@@ -162,7 +162,10 @@ public final class TestNetwork {
                 .toList();
     }
 
-    /** Makes the switch drop the frames that a NIC sends from, or would receive for, a MAC address other than its own. */
+    /**
+     * Makes the NIC's switch port accept only the NIC's own MAC address. Filters the source address of outgoing frames
+     * if {@code sent} is true, and otherwise the destination address of incoming frames.
+     */
     void filter(String appliance, int nic, boolean sent) throws HostException {
         String own = new Ip(EXEC)
                 .link(Namespace.named(sandbox.id + appliance), "eth" + nic, call())
@@ -190,7 +193,7 @@ public final class TestNetwork {
         ip(bridge, "link set br0 type bridge forward_delay 200 stp_state 1");
     }
 
-    /** The usual interface on another NIC, written as for {@code --nic}. */
+    /** Returns the {@code usual()} interface on another NIC. The argument has the syntax of {@code --nic}. */
     static FailoverInterface on(String nic) {
         return usual().on(Map.of("a", Nic.parse(nic), "b", Nic.parse(nic)));
     }
@@ -259,7 +262,7 @@ public final class TestNetwork {
                 + Namespace.of(sandbox.id + appliance).isThere();
     }
 
-    /** What an appliance sends from a NIC, as seen at its port of the switch. */
+    /** Captures the frames that an appliance sends from a NIC, at that NIC's switch port. */
     Capture capture(String appliance, int number) throws HostException {
         Capture capture = new Capture(bridge, "p" + number + appliance);
         sandbox.atEnd(capture::close);

@@ -5,7 +5,7 @@ import sfo.ops.Sandbox;
 import sfo.ops.server.GroupServers;
 import sfo.ops.share.ServerHost;
 
-/** A real file system, a group's namespace and the guards of one agent. */
+/** A base class that provides a real file system, a group's network namespace and one agent's restore guards. */
 abstract class GuardedVolumeTest extends Sandbox {
     final ServerHost host = new ServerHost(this, "mkfs.ext4");
     final Path tank = mountNew("tank", "ext4 -m 0", 128);

@@ -22,7 +22,10 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IscsiServer;
 
-/** What both iSCSI servers do when a LUN's file is replaced. The backup has the pattern 1, and the served file 2. */
+/**
+ * Tests how an iSCSI server (tgt or LIO) behaves when a LUN's file is replaced. The backup contains the byte pattern 1,
+ * and the served file contains the pattern 2.
+ */
 abstract class ReplacedLunContract extends GuardedVolumeTest {
     private static final Lun LUN = new Lun(1, "tank", "luns/vm-1", 16L << 20, "5e71a1f1");
     private static final IscsiTarget VM =

@@ -17,7 +17,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.testing.HostTest;
 
-/** Restores over {@code .sfo} on a mounted volume. */
+/** Tests what happens when restoring a backup overwrites the {@code .sfo} directory of a mounted volume. */
 @HostTest
 class RestoredStateTest extends GuardedVolumeTest {
     private static final Volume VOLUME = Samples.volume("tank", 128L << 20, Volume.FileSystem.EXT4);

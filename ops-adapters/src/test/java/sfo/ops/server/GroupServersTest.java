@@ -91,7 +91,7 @@ class GroupServersTest extends Sandbox {
             assertThat(servers.whileBusy(server, call(3), counted).left()).isPositive();
             servers.stop(server, Duration.ZERO, call());
 
-            // The main process has work, but shares one processor with processes that take nearly all of its time.
+            // Starve the main process: it is runnable, but other processes take nearly all the time of its processor.
             waits.set(0);
             String starved = "taskset -pc \"$(cut -d ' ' -f 39 /proc/$$/stat)\" $$; "
                     + "sha256sum /dev/zero & sha256sum /dev/zero & exec chrt --idle 0 sha256sum /dev/zero";

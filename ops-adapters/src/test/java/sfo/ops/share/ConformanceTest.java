@@ -151,7 +151,8 @@ class ConformanceTest extends Sandbox {
         }
         host.open();
         Set<String> passed = new TreeSet<>();
-        // One run for each suite, because some leave the tool with a wrong idea of the LUN's size.
+        // Run each suite in a separate process, because some suites leave iscsi-test-cu with a wrong value for the
+        // LUN's size.
         for (String suite : host.client("iscsi-test-cu", "--list")
                 .out()
                 .lines()

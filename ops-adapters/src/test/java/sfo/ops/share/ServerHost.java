@@ -42,7 +42,10 @@ import sfo.protocol.plan.Resource.IscsiServer;
 import sfo.protocol.plan.Resource.NfsServer;
 import sfo.protocol.plan.Resource.SmbServer;
 
-/** A group's network namespace with its interface down, a directory as its volume tank, and a client on the same link. */
+/**
+ * A fixture for server tests. It provides a group's network namespace with the interface down, a directory that stands
+ * in for volume tank, and a client on the same link.
+ */
 public final class ServerHost {
     public static final String ADDRESS = "10.98.7.50";
     public static final long LUN_BYTES = 16L << 20;
@@ -120,8 +123,8 @@ public final class ServerHost {
     }
 
     /**
-     * Serves the shares with Samba. The server's state is not on the volume, where flushing it would hide a missing
-     * flush of a client's change.
+     * Serves the shares with Samba. The server's state is kept off the volume. Otherwise, flushing that state would
+     * also commit a client's change, and hide a missing flush.
      *
      * @param mixed the names of the shares that an NFS export overlaps
      */
@@ -154,7 +157,7 @@ public final class ServerHost {
         until(() -> run(in(namespace), "ss", "-4ltn").contains(":445"));
     }
 
-    /** The step of a failover that fails unless every share answers. */
+    /** Runs the failover's verification step, which throws if any share does not answer. */
     public void verify(List<Share> shares) throws HostException {
         new AnsweringSharesAdapter(EXEC).apply(new AnsweringShares(group, shares, ADDRESS), call());
     }

@@ -1,4 +1,4 @@
-/** Groups' servers with real clients, in namespaces of the test's own. */
+/** Tests a group's servers with real clients. Each test has its own network namespaces. */
 @NullMarked
 package sfo.ops.share;
 

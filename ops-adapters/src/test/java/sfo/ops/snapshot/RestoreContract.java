@@ -36,7 +36,9 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.SnapshotName;
 import sfo.testing.HostTest;
 
-/** Restores on a real file system. The volume has the shares {@code data} and {@code other}, and one LUN. */
+/**
+ * Tests snapshot restores on a real file system. The volume has the shares {@code data} and {@code other}, and one LUN.
+ */
 @HostTest
 @Execution(ExecutionMode.SAME_THREAD)
 @SuppressWarnings("NullAway.Init")
@@ -324,7 +326,10 @@ abstract class RestoreContract extends Sandbox {
         host.destroy("g", "tank", SNAPSHOT);
     }
 
-    /** Restores the same small change among some data and among ten times as much, and prints the times. */
+    /**
+     * Restores the same small change twice, the second time with ten times as much unchanged data, and prints both
+     * durations.
+     */
     void assertUnchangedDataIsNotRead() throws Exception {
         int base = Integer.getInteger("sfo.restore.mebibytes", 8);
         for (int mebibytes : List.of(base, 10 * base)) {

@@ -17,7 +17,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import sfo.config.load.Settings;
 
-/** Signs appliances' certificates, as {@code sfo agent keys} does, in milliseconds. */
+/** Signs appliances' certificates as {@code sfo agent keys} does, but takes only milliseconds. */
 public final class CertificateAuthority {
     private final Path folder;
 

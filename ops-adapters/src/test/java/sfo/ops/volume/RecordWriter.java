@@ -15,7 +15,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import sfo.ops.Sandbox;
 
-/** Writes and flushes numbered records until the test ends, and counts the acknowledged ones. */
+/**
+ * A background thread that writes and flushes numbered records until the test ends. It counts the writes that were
+ * acknowledged.
+ */
 public final class RecordWriter {
     private static final int RECORD = 512;
 
@@ -29,7 +32,7 @@ public final class RecordWriter {
         void write(int number) throws IOException;
     }
 
-    /** Starts writing, and returns after the first records. */
+    /** Starts writing, and returns once the first records have been acknowledged. */
     public RecordWriter(Sandbox sandbox, Store store, AutoCloseable files) {
         thread = new Thread(() -> writeUntilStopped(store, files), "record writer");
         thread.setDaemon(true);

@@ -13,7 +13,11 @@ import java.util.concurrent.TimeUnit;
 import sfo.ops.Sandbox;
 import sfo.ops.volume.fs.Mounts;
 
-/** Runs zfs-fuse in namespaces, with private sockets, locks and caches. Mounts below one directory are shared with the test, and those of other tests are removed. Killing its process 1 ends all of its processes. */
+/**
+ * Runs zfs-fuse in namespaces, with private sockets, locks and caches. Mounts below one directory are shared with the
+ * test. Other tests' mounts are removed from the daemon's mount namespace. Killing process 1 of its PID namespace ends
+ * all of its processes.
+ */
 public final class ZfsDaemon {
     private static final String SCRIPT = """
             hostname "$1"

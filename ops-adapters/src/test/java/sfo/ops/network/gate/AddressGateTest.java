@@ -16,7 +16,7 @@ import sfo.ops.api.LifeProbe;
 import sfo.ops.network.TestNetwork;
 import sfo.testing.HostTest;
 
-/** The gate on appliance a, as appliance b sees it on the network. */
+/** Tests the address gate of appliance a by probing its addresses from appliance b. */
 @HostTest
 class AddressGateTest extends Sandbox {
     private static final InetAddress V4 = TestNetwork.address(TestNetwork.V4);

@@ -90,7 +90,7 @@ class AcknowledgedChangesTest extends ServedDisk {
         assertThat(afterPowerCut("ext4").tree()).containsKey("drop/new");
     }
 
-    /** What was missing after the power cut that followed each change. */
+    /** Simulates a power cut after each change, and returns what was lost each time. */
     private Map<Change, List<String>> losses(String fileSystem, ServerSettings settings) throws Exception {
         serve(fileSystem, settings);
         Random random = new Random(SEED);

@@ -17,7 +17,7 @@ import sfo.protocol.model.ServerSettings;
 import sfo.testing.HostTest;
 import sfo.testing.SimulatedDisk;
 
-/** What strict durability costs. One commit of ext4's journal is two flushes. */
+/** Counts the flushes that strict durability causes. Each commit of ext4's journal takes two flushes. */
 @Tag("I4")
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @HostTest

@@ -11,7 +11,7 @@ import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.share.ServerHost;
 
-/** A mount by libnfs, whose command-line tools can only copy files. */
+/** An NFS mount that calls the libnfs library directly, because its command-line tools can only copy files. */
 final class LibNfs implements AutoCloseable {
     private static final int O_WRONLY = 1;
     private static final int O_TRUNC = 01000;
@@ -46,7 +46,7 @@ final class LibNfs implements AutoCloseable {
         call("nfs_close", file.getValue());
     }
 
-    /** Truncates the file while opening it. The text is committed. */
+    /** Opens the file with O_TRUNC, then writes the text and commits it. */
     void overwrite(String path, String text) {
         PointerByReference file = new PointerByReference();
         call("nfs_open", path, O_WRONLY | O_TRUNC, file);

@@ -27,7 +27,7 @@ abstract class ServedDisk extends Sandbox {
     /** Further options of share s and export n. */
     final Map<String, String> shareOptions = new TreeMap<>();
 
-    /** Runs a command with the ZFS of the appliance that recovers the pool. */
+    /** The prefix that runs a command against the ZFS daemon of the appliance that recovers the pool. */
     private List<String> survivorsZfs = List.of();
 
     @SuppressWarnings("ArrayRecordComponent")
@@ -62,7 +62,10 @@ abstract class ServedDisk extends Sandbox {
         host.open();
     }
 
-    /** Recovers what a power cut would leave now, as the next active appliance does. The servers keep running. */
+    /**
+     * Copies the disk as a power cut would leave it now, and recovers the copy as the next active appliance would. The
+     * servers keep running.
+     */
     Recovered afterPowerCut(String fileSystem) throws Exception {
         Path volume = dir.resolve("recovered/vol");
         disk.copyFlushed(dir.resolve("copy/image"));

@@ -14,7 +14,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Reads a directory tree as properties by path. */
+/** Reads a directory tree into a map from each path to its properties. */
 final class Tree {
     static final String CONTENT = "content";
     static final String DIRECTORY = "(directory)";

@@ -23,7 +23,10 @@ import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource.SmbServer;
 import sfo.testing.LongTest;
 
-/** Plain Samba serves a file and the adapter serves its import. Every user must get the same answers from both. */
+/**
+ * Compares plain Samba, running with the original smb.conf, with the adapter serving the shares imported from that
+ * file. Every user must get the same answers from both servers.
+ */
 @LongTest
 class SmbEquivalenceTest extends Sandbox {
     private final ServerHost host = new ServerHost(this, "smbd", "smbclient", "smbpasswd", "testparm");
@@ -73,8 +76,8 @@ class SmbEquivalenceTest extends Sandbox {
     }
 
     /**
-     * Serves the file with plain Samba. Only the server's own directories are added to the file. The adapter later uses
-     * the same user database.
+     * Starts plain Samba with the given configuration, adding only the paths of the server's own directories. The
+     * adapter later uses the same user database.
      */
     private void servePlain(String text) throws Exception {
         SmbConf.makeState(Path.of(host.state()));

@@ -15,7 +15,7 @@ import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.protocol.model.Share;
 import sfo.testing.LongTest;
 
-/** A real client gets the same answer from Samba serving the original file and from the imported share. */
+/** Tests that a real client gets the same answer from an imported share as from Samba with the original smb.conf. */
 @LongTest
 class SmbImportOnHostTest extends Sandbox {
     private final ServerHost host = new ServerHost(this, "smbd", "smbclient", "smbpasswd", "testparm");

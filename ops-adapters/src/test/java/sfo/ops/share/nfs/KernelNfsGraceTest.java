@@ -30,7 +30,9 @@ class KernelNfsGraceTest extends NfsGraceContract {
         Files.writeString(list, stored);
     }
 
-    /** A server of an earlier release starts a new epoch without updating the list of state holders. */
+    /**
+     * Simulates a server from an earlier release, which starts a new epoch without updating the list of state holders.
+     */
     @Override
     void serveWithEarlierRelease() throws Exception {
         String stored = Files.readString(list);

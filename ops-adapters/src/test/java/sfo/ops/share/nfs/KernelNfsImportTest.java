@@ -19,7 +19,10 @@ import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
 
-/** The plain kernel server serves an exports file, and both of a group's servers give the same answers for its import. */
+/**
+ * Imports an exports file, and serves the result with each of a group's two NFS server types. Both must answer clients
+ * as the plain kernel server does with the original file.
+ */
 @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @OnOwnKernel
 class KernelNfsImportTest extends Sandbox {

@@ -27,7 +27,10 @@ import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.NfsServer;
 
-/** Sends a server the same requests from several clients and users, to compare an import with its original. */
+/**
+ * Compares imported NFS exports with the originals, by sending a fixed set of requests to each server from several
+ * clients and users.
+ */
 final class NfsComparison {
     static final List<String> CLIENTS = List.of("10.98.7.1", "10.98.7.2", "10.98.7.130");
 
@@ -42,7 +45,7 @@ final class NfsComparison {
     private final List<String> directories;
 
     /**
-     * Creates the directories below {@code dir/old}, each with a file {@code hello} that holds its name.
+     * Creates the directories below {@code dir/old}, each with a file {@code hello} that contains the directory's name.
      *
      * @param serverRoot the directory that the original server's paths start from
      */
@@ -67,7 +70,10 @@ final class NfsComparison {
         return Files.writeString(dir.resolve(name), text.replace("OLD", oldPath));
     }
 
-    /** The group's server for all exports of the file, none of which may be refused. */
+    /**
+     * Imports the file, and returns a server resource with all of its exports. Fails if the importer refuses any
+     * export.
+     */
     NfsServer imported(Path file, boolean kernel) throws HostException {
         List<Share> shares = new ArrayList<>();
         for (Import.Item item : ShareImporter.read(file, EXEC, call())) {
@@ -101,8 +107,9 @@ final class NfsComparison {
     }
 
     /**
-     * The server's answers, keyed by "CLIENT USER vVERSION PATH". Each is "denied", or the mounted directory followed
-     * by "ro" or by the owner of a file that the user created.
+     * The server's answers, keyed by "CLIENT USER vVERSION PATH". A value is "denied" if access was refused. Otherwise
+     * it is the mounted directory, followed by the owner of a file that the user created there, or by "ro" if the user
+     * could not write.
      */
     Map<String, String> answers(String... paths) throws Exception {
         host.open();

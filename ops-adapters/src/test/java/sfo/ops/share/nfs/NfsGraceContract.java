@@ -26,7 +26,8 @@ import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.Invariants;
 
 /**
- * Tests which clients each NFS server waits for after a start. The whole grace period is longer than these tests wait.
+ * Tests which clients each NFS server waits for after a start. The full grace period exceeds the tests' timeouts, so a
+ * test fails if the server waits unnecessarily.
  */
 abstract class NfsGraceContract extends Sandbox {
     static final String HOLDER = "Linux NFSv4.1 holder";
@@ -205,7 +206,7 @@ abstract class NfsGraceContract extends Sandbox {
         assertThat(rival.lock("n", "file")).isEqualTo(Nfs41Client.DENIED);
     }
 
-    /** SQLite upgrades its lock in this way in each transaction. */
+    /** SQLite upgrades a read lock to a write lock in each write transaction. */
     @Test
     void aReclaimedNfs3ReadLockCanBecomeAWriteLock() throws Exception {
         assertThat(version3.lockShared("file")).isZero();

@@ -18,7 +18,10 @@ import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** Plain Ganesha serves a file, the group's server serves its import, and the same clients get the same answers. */
+/**
+ * Tests that clients get the same answers from imported exports as from plain Ganesha with the original configuration
+ * file.
+ */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @HostTest
 @LongTest

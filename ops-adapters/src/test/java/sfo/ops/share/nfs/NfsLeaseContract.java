@@ -21,7 +21,7 @@ import sfo.protocol.plan.Resource.NfsServer;
 import sfo.testing.Invariants;
 import sfo.testing.LongTest;
 
-/** What both NFS servers do with the lease and the grace period. */
+/** Tests of the lease and the grace period that both NFS-Ganesha and the kernel server must pass. */
 abstract class NfsLeaseContract extends Sandbox {
     final ServerHost host = new ServerHost(this);
 

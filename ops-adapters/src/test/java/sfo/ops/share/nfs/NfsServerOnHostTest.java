@@ -142,7 +142,10 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
                 .until(() -> host.client("nfs-cat", url("one/hello", 4)).ok());
     }
 
-    /** Starts the server with the given command in front of it, and everything else as usual. */
+    /**
+     * Returns an adapter that prepends {@code prefix} to the command that starts the server. Other commands are
+     * unchanged.
+     */
     private NfsServerAdapter adapterBehind(String... prefix) {
         Exec exec = new Exec(argv -> argv.stream().anyMatch(word -> word.endsWith("nfs-server.sh"))
                 ? Stream.concat(Stream.of(prefix), argv.stream()).toList()
@@ -228,7 +231,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
                 .containsEntry("managed", "");
     }
 
-    /** The behaviour behind the warning NFS-REMOUNT-NEEDED. */
+    /** Demonstrates the problem that NFS-REMOUNT-NEEDED warns about. */
     @Test
     void aHandleGoesStaleOnABtrfsSnapshotReplicaUntilTheClientRemounts() throws Exception {
         requireBtrfs();
@@ -313,7 +316,7 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
         assertThat(commands).as("different commands, however many exports").hasSize(3);
     }
 
-    /** Keeps the file open by NFSv3. */
+    /** Creates the file and keeps it open over NFSv3. */
     private ServerHost.Session openNewFile(String file) throws Exception {
         Path local = sparseFile(dir.resolve("disk"), 1 << 20);
         run(in(host.client), "nfs-cp", local, url(file, 3));

@@ -9,7 +9,9 @@ import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.share.ServerHost;
 
-/** An NFSv3 client that locks files in the export {@code n}, and answers no notification. Results are NLM status codes. */
+/**
+ * An NFSv3 client that locks files in the export {@code n}, and ignores notifications. Results are NLM status codes.
+ */
 record NlmClient(ServerHost host) {
     static final int NO_LOCKS = 2;
     static final int GRACE = 4;

@@ -22,7 +22,10 @@ import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.testing.HostTest;
 
-/** No client caches what the other protocol can change. */
+/**
+ * Tests that clients do not cache files that are shared over both SMB and NFS, because the other protocol can change
+ * them.
+ */
 @HostTest
 class MixedSharesOnHostTest extends Sandbox {
     private final ServerHost host = new ServerHost(this, "smbd", "smbclient", "ganesha.nfsd", "nfs-cat");
@@ -41,7 +44,7 @@ class MixedSharesOnHostTest extends Sandbox {
     }
 
     private void serveSmb(String... mixed) throws Exception {
-        // The option must not bring leases back.
+        // Even an explicit "oplocks = yes" must not re-enable leases.
         Share both = Samples.guestShare("both", 1, "both", Map.of("oplocks", "yes"));
         List<Share> shares = List.of(both, smb("alone", 2, "alone"));
         host.serveSmb(ServerSettings.DEFAULT, shares, mixed);
@@ -98,7 +101,7 @@ class MixedSharesOnHostTest extends Sandbox {
         create.putShort(context + 4, (short) 16).putShort(context + 6, (short) 4);
         create.putShort(context + 10, (short) 24).putInt(context + 12, 52);
         create.put(context + 16, "RqLs".getBytes(StandardCharsets.US_ASCII));
-        // A new key, and read caching.
+        // Use a new lease key, and request read caching.
         create.putInt(context + 24, ++leases).putInt(context + 40, 1);
         try (Smb2 client = connect(share)) {
             ByteBuffer reply = client.exchange((short) 5, create);

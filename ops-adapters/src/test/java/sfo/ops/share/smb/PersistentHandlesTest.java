@@ -24,7 +24,10 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.SmbServer;
 import sfo.testing.LongTest;
 
-/** A protocol client reclaims its handles from another server, on another device. Needs Samba 4.25. */
+/**
+ * Tests that a raw SMB2 client can reclaim its persistent handles from a new server, after the volume's device number
+ * has changed. Needs Samba 4.25.
+ */
 @LongTest
 class PersistentHandlesTest extends Sandbox {
     private static final int FILE_NOT_AVAILABLE = 0xC0000467;

@@ -16,7 +16,10 @@ import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
 import sfo.testing.HostTest;
 
-/** Samba finds snapshots by the names and in the places that auto-services give them. Directories stand in for them. */
+/**
+ * Tests that Samba finds snapshots under the names and paths that auto-services use. Plain directories stand in for the
+ * snapshots.
+ */
 @HostTest
 class PreviousVersionsOnHostTest extends Sandbox {
     private final ServerHost host = new ServerHost(this, "smbd", "smbclient");

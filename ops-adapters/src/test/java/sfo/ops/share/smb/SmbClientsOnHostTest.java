@@ -16,7 +16,10 @@ import sfo.ops.share.ServerHost;
 import sfo.protocol.model.Share;
 import sfo.testing.HostTest;
 
-/** What connected clients see of changes and of a drain. smbclient never reconnects, so it shows every disturbance. */
+/**
+ * Tests how configuration changes and a drain affect connected clients. smbclient never reconnects, so the tests notice
+ * every dropped connection.
+ */
 @HostTest
 class SmbClientsOnHostTest extends Sandbox {
     private final ServerHost host = new ServerHost(this, "smbd", "smbclient", "smbstatus");

@@ -10,7 +10,10 @@ import java.nio.charset.StandardCharsets;
 import sfo.ops.Sandbox;
 import sfo.ops.share.ServerHost;
 
-/** A new file on its own connection, for the requests that smbclient cannot send. The offsets are from MS-SMB2, section 2.2. */
+/**
+ * Creates a file over a dedicated SMB connection, to test requests that smbclient cannot send. The offsets are from
+ * MS-SMB2, section 2.2.
+ */
 public final class SmbFile {
     private static final short CREATE = 5;
     private static final short FLUSH = 7;

@@ -160,7 +160,7 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
     @Test
     void reapplyingKeepsTheProcessesAndRevertRemovesThem() throws Exception {
         apply();
-        // Wait for two equal process lists: the child that handled the readiness probe must have exited.
+        // Wait until the process list stops changing, so that the child that handled the readiness probe has exited.
         AtomicReference<List<String>> look = new AtomicReference<>(List.of());
         List<String> first = Awaitility.await()
                 .pollInterval(Duration.ofMillis(300))

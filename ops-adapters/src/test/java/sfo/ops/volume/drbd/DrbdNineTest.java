@@ -22,8 +22,8 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
 import sfo.testing.HostTest;
 
 /**
- * The commands sent to DRBD 9 on appliance a, with replica b and tiebreaker c. The dry run is the output of drbdadm 9.22.
- * The kernel's answers are scripted, because the test machines have DRBD 8.4 only.
+ * Tests the commands sent to DRBD 9 on appliance a, with replica b and tiebreaker c. The dry-run output was recorded
+ * from drbdadm 9.22. The kernel's answers are scripted, because the test machines have DRBD 8.4 only.
  */
 @HostTest
 class DrbdNineTest {
@@ -67,7 +67,7 @@ class DrbdNineTest {
     @BeforeEach
     void start() {
         Thread test = Thread.currentThread();
-        // The background watcher must not race with the script.
+        // Only the test's thread gets the scripted answers, so that the background watcher cannot race with it.
         mirror = new DrbdMirror(
                 folder,
                 "a",

@@ -15,10 +15,16 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
-/** Promotes a DRBD replica that has lost its primary, and reverts that. Needs its own kernel, with a resource r0 that was in sync. */
+/**
+ * Promotes a DRBD replica that has lost its primary, and reverts the promotion. Needs its own kernel, with a resource
+ * r0 that was in sync.
+ */
 @OnOwnKernel
 class DrbdPrimaryTest extends CommandsContract<PrimaryVolume> {
-    /** Shared by all tests, because DRBD remembers a standalone promotion as writes that the peer lacks. */
+    /**
+     * The mirror records are shared by all tests, because DRBD's state also outlasts a test: it remembers a standalone
+     * promotion as writes that the peer lacks.
+     */
     @TempDir
     static Path records;
 

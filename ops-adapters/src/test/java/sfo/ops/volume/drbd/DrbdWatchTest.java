@@ -22,7 +22,10 @@ import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
 import sfo.testing.Invariants;
 
-/** The agent reads a mirror's state only when it is notified. The kernel's answers are scripted. */
+/**
+ * Tests that changes of DRBD's state notify the agent, which reads a mirror's state only after a notification. The
+ * kernel's answers are scripted.
+ */
 @HostTest
 class DrbdWatchTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);

@@ -20,7 +20,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.testing.HostTest;
 
-/** Every kind of holder is found and removed, and nothing else is touched. */
+/** Tests that everything that keeps a mount busy is found and removed, and that nothing else is touched. */
 @HostTest
 @Isolated
 class BusyMountsTest extends Sandbox {

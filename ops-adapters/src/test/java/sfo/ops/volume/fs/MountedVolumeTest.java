@@ -47,7 +47,7 @@ class MountedVolumeTest extends CommandsContract<MountedVolume> {
         return resource(claim(2, "a"));
     }
 
-    /** Mounted, but the claim is not on it yet. */
+    /** Mounts the file system without writing the claim to it. */
     @Override
     protected void halfApply() throws Exception {
         Path point = Path.of(resource().mountPoint());

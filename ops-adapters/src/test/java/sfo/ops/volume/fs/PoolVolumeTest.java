@@ -31,7 +31,9 @@ import sfo.protocol.model.Destination;
 import sfo.protocol.plan.Resource.AutoServices;
 import sfo.testing.HostTest;
 
-/** Snapshots, scrubs and streams of a real pool, by a real zfs-fuse, to another pool of the same host. */
+/**
+ * Tests snapshots, scrubs and send streams on a real zfs-fuse pool. The streams go to another pool on the same host.
+ */
 @HostTest
 @Execution(ExecutionMode.SAME_THREAD)
 @Isolated

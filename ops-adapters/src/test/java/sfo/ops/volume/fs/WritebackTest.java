@@ -46,7 +46,7 @@ class WritebackTest extends Sandbox {
         long limit = type == FileSystem.BTRFS ? DirtyLimit.BTRFS_BYTES : DirtyLimit.BYTES;
         long before = bytesWritten(sysfs);
         sh("dd if=/dev/zero of=g/v/large bs=1M count=$0", (2 * limit) >> 20);
-        // The kernel's limit follows the free memory, so it is approximate.
+        // Allow a wide margin, because the kernel's limit varies with the amount of free memory.
         assertThat(bytesWritten(sysfs) - before).isGreaterThan(limit / 2);
 
         adapter.revert(volume, Facts.of("mounted", "no", "folder", dir.toString()), call());
@@ -79,7 +79,10 @@ class WritebackTest extends Sandbox {
                 .startsWith("fsync:");
     }
 
-    /** xfs_io with the servers' library and client durability, told that the kernel is old. */
+    /**
+     * The command that runs xfs_io with the servers' preload library and client durability. setarch makes the kernel
+     * report an old version.
+     */
     private List<String> onOlderKernel() throws IOException {
         Files.writeString(dir.resolve("rules"), "-" + dir + "/\n");
         Files.write(dir.resolve("library.so"), Bundled.read("sync-changes.so"));

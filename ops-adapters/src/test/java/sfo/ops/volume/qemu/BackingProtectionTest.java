@@ -25,7 +25,7 @@ import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 import sfo.testing.Invariants;
 
-/** Writes to a backing that bypass the mirror are prevented or detected. */
+/** Tests that writes made directly to a backing, bypassing the mirror, are prevented or detected. */
 @HostTest
 class BackingProtectionTest extends Sandbox {
     private static final Claim CLAIM = claim(1, "a");

@@ -31,7 +31,7 @@ import sfo.testing.HostTest;
 import sfo.testing.Invariants;
 import sfo.testing.SimulatedDisk;
 
-/** One range of a disk fails, and its size stays the same. */
+/** Tests a disk that returns errors for one range of sectors, but still reports its full size. */
 @HostTest
 class BadSectorsTest extends Sandbox {
     private static final Claim FIRST = claim(1, "a");

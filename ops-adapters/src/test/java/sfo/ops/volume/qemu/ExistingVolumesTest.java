@@ -37,7 +37,10 @@ import sfo.protocol.plan.Resource.ImportedPool;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** Real file systems and pools become volumes of the built-in mirror, and keep their data whatever happens. */
+/**
+ * Tests that existing file systems and pools keep their data when they become volumes of the built-in mirror, even if
+ * the conversion fails.
+ */
 @Timeout(240)
 @HostTest
 @LongTest

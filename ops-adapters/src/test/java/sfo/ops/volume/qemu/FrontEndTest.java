@@ -18,7 +18,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 
-/** What the FUSE front end does with the requests that a loop device makes to discard or zero a range. */
+/** Tests how the FUSE front end handles a loop device's requests to discard or zero a range. */
 @HostTest
 class FrontEndTest extends Sandbox {
     private static final int LENGTH = 1 << 20;
@@ -33,7 +33,7 @@ class FrontEndTest extends Sandbox {
         pair.serve(volume, claim(1, "a"));
     }
 
-    /** The replica's backing may be unable to punch a hole that the primary's can. */
+    /** Punching holes is refused, because the replica's backing might not support it even if the primary's does. */
     @Test
     void aHoleIsRefusedAndTheMirrorContinues() throws Exception {
         fill(7);

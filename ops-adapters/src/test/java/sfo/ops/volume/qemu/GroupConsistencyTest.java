@@ -32,7 +32,10 @@ import sfo.protocol.model.Volume.Mode;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** A database has its log on one volume and its tables on another; one of two links breaks, then the primary dies. */
+/**
+ * Simulates a database with its log on one volume and its tables on another. One volume's mirror link breaks, and then
+ * the primary dies.
+ */
 @HostTest
 @LongTest
 class GroupConsistencyTest extends Sandbox {

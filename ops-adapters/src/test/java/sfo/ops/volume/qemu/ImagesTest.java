@@ -24,7 +24,9 @@ import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
-/** The mirror's own snapshots of an ext4, on real daemons, while a client writes. */
+/**
+ * Tests the snapshot images that the built-in mirror takes of an ext4 volume while a client writes. Uses real daemons.
+ */
 @SuppressWarnings("NullAway.Init")
 @HostTest
 @LongTest

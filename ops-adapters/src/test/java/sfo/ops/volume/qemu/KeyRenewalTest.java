@@ -20,7 +20,10 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 
-/** The daemons of a volume with the policy BLOCK follow their certificate files while a client writes. */
+/**
+ * Tests that a volume's daemons pick up renewed certificate files while a client writes. The volume's link-loss policy
+ * is BLOCK.
+ */
 @HostTest
 @Order(1) // Starts first, because it spends most of its time waiting.
 class KeyRenewalTest extends Sandbox {

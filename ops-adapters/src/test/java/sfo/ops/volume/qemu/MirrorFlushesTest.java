@@ -11,7 +11,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.testing.HostTest;
 
-/** The flushes that a synchronous write costs on each disk of the mirror. */
+/** Counts the flushes that a synchronous write causes on each disk of the mirror. */
 @HostTest
 class MirrorFlushesTest extends Sandbox {
     private static final int WRITES = 100;
@@ -29,7 +29,7 @@ class MirrorFlushesTest extends Sandbox {
     private final String primary = loopDevice("primary", BYTES);
     private final String replica = loopDevice("replica", BYTES);
 
-    /** An append also writes the journal. ext4 ends that with a separate commit block. */
+    /** An append also writes to the journal, and ext4 ends each journal transaction with a separate commit block. */
     @ParameterizedTest
     @CsvSource({"EXT4, 3", "XFS, 2"})
     void anOverwriteFlushesOnceAndAnAppendAlsoCommits(FileSystem type, int writesPerAppend) throws Exception {

@@ -74,7 +74,8 @@ class MirrorLinkTest extends Sandbox {
         pair.b.await(volume, Sync.LOST);
         client.awaitWrites();
 
-        // Both sides date the loss to the last traffic on the link, not to when they noticed the silence.
+        // Both sides record the time of the last traffic as the time of the link loss, although they notice the loss
+        // later.
         Instant silent = cut.plus(Timings.PRIMARY_TIMEOUT.dividedBy(2));
         assertThat(pair.a.state(volume).since().orElseThrow()).isAfter(linked).isBefore(silent);
         assertThat(pair.b.state(volume).since().orElseThrow()).isAfter(linked).isBefore(silent);
@@ -520,7 +521,10 @@ class MirrorLinkTest extends Sandbox {
         primary.act(() -> primary.mirror.serves(GROUP, volume, call()));
     }
 
-    /** Bytes that the daemon of a replica has written since it began. Native asynchronous I/O is not in wchar. */
+    /**
+     * The bytes that a replica's daemon has written since it started. Takes the larger of wchar and write_bytes,
+     * because wchar omits native asynchronous I/O.
+     */
     private static long written(MirrorPair.Appliance replica) throws Exception {
         Path io = Path.of("/proc/" + replica.side().coreDaemon.pid().orElseThrow() + "/io");
         return Files.readAllLines(io).stream()

@@ -197,7 +197,7 @@ public final class MirrorPair {
         }
 
         private QemuMirror newMirror() {
-            // No kernel NBD device, which would outlive a simulated power cut.
+            // Do not use a kernel NBD device, because it would outlive a simulated power cut.
             StorageNetwork network = new StorageNetwork(address, keys, resyncLimit, false);
             return unchecked(
                     () -> get(() -> new QemuMirror(name, home.resolve("data"), runtime, network, exec, zfs, tick)));
@@ -218,7 +218,7 @@ public final class MirrorPair {
             return withZfs(name);
         }
 
-        /** Gives the appliance a ZFS of its own. Pools record the host name. */
+        /** Starts a separate ZFS daemon for this appliance. Its pools record the given host name. */
         public PoolImport withZfs(String hostName) throws Exception {
             zfsDaemon = ZfsDaemon.start(sandbox, hostName);
             zfs = new Zfs(exec, zfsDaemon.within());
@@ -239,7 +239,7 @@ public final class MirrorPair {
             mirror = newMirror();
         }
 
-        /** Kills the daemons, and marks the volume's record as that of an earlier boot. */
+        /** Kills the daemons, and marks the volume's record as written during an earlier boot. */
         void cutPower(Volume volume) throws HostException {
             mirror.close();
             kill(volume);
@@ -253,7 +253,7 @@ public final class MirrorPair {
         public void format(Volume volume, Claim claim) throws HostException {
             mirror.create(GROUP, volume, call());
             promote(volume, claim);
-            // mkfs queries every mounted loop device, so it waits while other tests hold writes.
+            // Allow extra time: mkfs queries every mounted loop device, so it blocks while other tests hold writes.
             mirror.format(GROUP, volume, call(150));
         }
 

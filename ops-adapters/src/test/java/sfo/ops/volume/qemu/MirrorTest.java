@@ -22,7 +22,7 @@ class MirrorTest extends Sandbox {
     private final MirrorPair pair = new MirrorPair(this);
 
     @ParameterizedTest
-    // A pool needs a running ZFS; see LostPoolWriteTest.
+    // ZFS is excluded, because it needs a running daemon. LostPoolWriteTest covers it.
     @EnumSource(value = FileSystem.class, mode = EnumSource.Mode.EXCLUDE, names = "ZFS")
     void aKilledPrimaryLosesNoAcknowledgedWrite(FileSystem type) throws Exception {
         Volume volume = MirrorPair.volume(type);

@@ -218,7 +218,10 @@ class ReservationsTest {
         assertThat(reserved()).isEqualTo("b");
     }
 
-    /** The disk has the new claim but the record does not, as after an agent crash or a command timeout. */
+    /**
+     * Simulates an agent crash or a command timeout: the disk is reserved under the new claim, but the mirror record
+     * still has the old claim.
+     */
     @Test
     void aNewClaimThatWasNotRecordedIsReverted() throws Exception {
         SharedDisk b = host("b");

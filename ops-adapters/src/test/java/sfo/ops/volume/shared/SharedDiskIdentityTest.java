@@ -24,7 +24,7 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 import sfo.testing.HostTest;
 
-/** Each disk is a text file with what blkid prints for it. SharedDiskTest uses the real tools. */
+/** Each disk is simulated by a text file that contains the disk's blkid output. SharedDiskTest uses the real tools. */
 @HostTest
 class SharedDiskIdentityTest {
     private static final String OURS = "TYPE=ext4\nUUID=1111\n";
@@ -49,7 +49,7 @@ class SharedDiskIdentityTest {
         volume = SharedDiskTest.on(device);
     }
 
-    /** A newly started agent, so that only stored facts count. */
+    /** Simulates a newly started agent, which knows only what is stored on disk. */
     private SharedDisk agent(String name) {
         Exec persist = new Exec(argv -> {
             reservationCommands.add(argv);

@@ -27,7 +27,7 @@ import sfo.protocol.plan.Resource.MountedVolume;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 import sfo.testing.HostTest;
 
-/** Appliances a and b share one disk. Each decides locally whether it may mount it. */
+/** Appliances a and b share one disk. Each appliance decides locally whether it may mount the disk. */
 @HostTest
 class SharedDiskTest extends CommandsContract<PrimaryVolume> {
     private Path device;
@@ -64,7 +64,10 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
         return new PrimaryVolume(GROUP, volume, "b", claim(2, "b"));
     }
 
-    /** An apply is a single write, so this simulates an earlier operation under another claim instead. */
+    /**
+     * An apply is a single write, so it cannot be left half done. Simulates an earlier operation under another claim
+     * instead.
+     */
     @Override
     protected void halfApply() throws Exception {
         adapter().apply(new PrimaryVolume(GROUP, volume, "b", claim(1, "b")), call());
@@ -79,7 +82,7 @@ class SharedDiskTest extends CommandsContract<PrimaryVolume> {
         b = new SharedDisk(dir.resolve("b"), "10.0.0.2", exec);
     }
 
-    /** The partition stands for a real disk, because a loop device itself is not locked. */
+    /** Uses a partition in place of a real disk, because the agent does not lock a whole loop device. */
     @Test
     void diskIsBusyOnAStandbyUntilItIsPromoted() throws Exception {
         String loop = sh("truncate -s 40M lun; losetup --find --show --partscan lun");

@@ -59,7 +59,10 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
 import sfo.testing.HostTest;
 import sfo.testing.Ports;
 
-/** Two appliances, a and b, each with a real pool of its own; a serves the volume, and b has its snapshots. */
+/**
+ * Tests snapshot replication between two appliances, each with its own real pool. Appliance a serves the volume, and b
+ * receives its snapshots.
+ */
 @HostTest
 @Execution(ExecutionMode.SAME_THREAD)
 abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
@@ -85,7 +88,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
     /** The replication interval. It is longer on the testbed, where one round takes seconds. */
     private Duration every = Duration.ofMillis(Boolean.getBoolean("sfo.testbed") ? 4000 : 300);
 
-    /** An appliance's pool, with the actions and observations of an operator. */
+    /** An appliance's pool, with methods to inspect and change it as an operator would. */
     interface Pool {
         /** The backing for a volume of this name. */
         String backing(String name);
@@ -242,7 +245,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         void await(Role role, Sync sync) {
             Awaitility.await(name + " " + role + " " + sync)
                     .atMost(Duration.ofSeconds(30))
-                    // Each poll starts commands, which would starve a transfer on the testbed.
+                    // Poll rarely on the testbed, where the commands of each poll would starve a transfer.
                     .pollInterval(Duration.ofMillis(Boolean.getBoolean("sfo.testbed") ? 2000 : 100))
                     .until(() -> state().role() == role && state().sync() == sync);
         }
@@ -460,7 +463,7 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
         assertThat(a.tank()).doesNotExist();
     }
 
-    /** Leaves b with a snapshot of auto-snap, but without the replication snapshot that follows it. */
+    /** Leaves b with an auto-snap snapshot, but without the replication snapshot that follows it. */
     private String cutOffAfterAutoSnap() throws Exception {
         a.limit = 2 << 20;
         a.restartAgent();

@@ -36,7 +36,7 @@ import sfo.testing.LongTest;
 class ZfsSnapshotsTest extends SnapshotMirrorContract {
     private static final boolean OPEN_ZFS = Boolean.getBoolean("sfo.testbed");
 
-    /** Shared by all tests, because starting it takes longer than most of them. */
+    /** Shared by all tests, because starting the daemon takes longer than most tests do. */
     private static @Nullable ZfsDaemon daemon;
 
     @Override
@@ -238,7 +238,10 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
                     .toList();
         }
 
-        /** Needs a temporary mount: a replica is not mounted, and zfs-fuse does not expose snapshots. */
+        /**
+         * Mounts a temporary clone to read the file, because a replica is not mounted and zfs-fuse does not expose
+         * snapshots.
+         */
         @Override
         public boolean has(String file, Path like) throws Exception {
             List<String> whole = new ArrayList<>(snapshots());
@@ -258,7 +261,7 @@ class ZfsSnapshotsTest extends SnapshotMirrorContract {
             }
         }
 
-        /** A partial snapshot is invisible, but uses space. */
+        /** Checks the used space, because a partly received snapshot is not listed. */
         @Override
         public boolean hasSome() throws HostException {
             zfs.set("sfo:look", "now", pool, call()); // Commits pending writes, so that they are counted.

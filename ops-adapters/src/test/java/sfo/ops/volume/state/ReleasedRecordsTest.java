@@ -14,7 +14,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.testing.HostTest;
 import sfo.testing.Released;
 
-/** Mirror records and claim files written by a release are read without losing a field. */
+/** Tests that mirror records and claim files from each published release can be read without losing a field. */
 class ReleasedRecordsTest {
     private static MirrorRecord record(Released release, String name) throws Exception {
         return new RecordFile("demo", "mirror-" + name, release.fixture("")).need();

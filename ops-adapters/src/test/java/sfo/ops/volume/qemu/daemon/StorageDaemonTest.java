@@ -34,7 +34,10 @@ class StorageDaemonTest extends Sandbox {
         atEnd(() -> daemon.end(call()));
     }
 
-    /** The daemon is frozen just before the first request. It is thawed later, in case it had already answered. */
+    /**
+     * Freezes the daemon just before the first request. The test thaws it later, in case the daemon answered before it
+     * was frozen.
+     */
     @Test
     void restartsADaemonThatDoesNotAnswerAtFirst() throws Exception {
         List<String> said = new CopyOnWriteArrayList<>();
