@@ -21,7 +21,7 @@ import sfo.protocol.model.Volume;
 final class DrbdDisk {
     private final Exec exec;
     private final DiskIdFile file;
-    /** Holds the device ID. It is a separate file, because earlier releases reject a {@link DiskIdFile} without a UUID. */
+    /** A separate file for the device ID, because earlier releases reject a {@link DiskIdFile} without a UUID. */
     private final Path deviceIdFile;
 
     private final String group;

@@ -19,7 +19,10 @@ import sfo.protocol.model.Volume;
  * file system.
  */
 record DrbdExistingVolumes(DrbdMirror mirror, ExistingVolumes devices) implements ExistingVolumes {
-    /** Handles an interrupted creation separately, because its device is already in use and has DRBD's signature. */
+    /**
+     * Inspects the device. A device left by an interrupted volume creation is handled separately, because it is already
+     * in use and has DRBD's signature.
+     */
     @Override
     public ExistingData inspect(String group, String volume, Path device, Claim claim, Call call) throws HostException {
         DrbdVolume side = mirror.side(group, volume);

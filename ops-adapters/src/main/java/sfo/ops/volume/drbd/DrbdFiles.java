@@ -32,8 +32,9 @@ import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
 
 /**
- * The files of managed DRBD resources. The resource file is in a directory that a reboot empties, and DRBD's configuration
- * directory only includes it. So drbdadm knows the resource while the agent runs, but nothing can start it at boot.
+ * The files of managed DRBD resources. The resource file is in a directory that a reboot empties, and DRBD's
+ * configuration directory has only a stub that includes the file. So drbdadm knows the resource while the agent runs,
+ * but nothing can start it at boot.
  *
  * @param addresses the mirror address of each appliance, including those that have joined since the start
  * @param resyncLimit in bytes per second; 0 for no limit
@@ -62,7 +63,7 @@ public record DrbdFiles(
     /**
      * What a resource file says besides the volume's definition.
      *
-     * @param peer the member to connect to; by default the one that the file names, or the only other one
+     * @param peer the member to connect to; if empty, the peer in the existing file, or else the first other member
      * @param layer the device that DRBD uses instead of the disk
      * @param holds whether a primary freezes when it loses its replica
      * @param nodeId see {@link DrbdNodeId}
@@ -209,8 +210,8 @@ public record DrbdFiles(
     }
 
     /**
-     * Renders the resource file. drbdadm finds its own section by {@code uname -n}. The other section's name only has
-     * to differ.
+     * Renders the resource file. The local host's section must be named after {@code uname -n}, which is how drbdadm
+     * finds it. The peer's section can have any other name.
      */
     String text(Volume volume, String host, ManagedDrbd.Secret secret, Local local) throws HostException {
         ManagedDrbd managed = volume.managedDrbd().orElseThrow();

@@ -23,8 +23,8 @@ final class DrbdHealth implements VolumeHealth {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdHealth.class);
 
     /**
-     * How long a disk must stay detached to count as failed. It is also briefly detached while the resource starts or
-     * stops.
+     * How long a disk must stay detached to count as failed. A healthy disk is also briefly detached while the resource
+     * starts or stops.
      */
     private static final Duration DETACHED_FOR_GOOD = Duration.ofSeconds(10);
 
@@ -64,7 +64,8 @@ final class DrbdHealth implements VolumeHealth {
             } else if (status.isEqual()) {
                 side.errors.testReads(disk, volume, now);
             }
-            // Not a fault on a primary: after another error, DRBD serves its clients from the replica.
+            // Do not report earlier errors on a primary. If its disk fails again, DRBD serves the clients from the
+            // replica.
             return side.errors.fault(disk, volume).filter(fault -> !status.isPrimary());
         });
     }
@@ -116,7 +117,7 @@ final class DrbdHealth implements VolumeHealth {
     /**
      * Detaches a hung disk, so that the replica completes the requests. On a primary without usable data, all requests
      * fail instead. DRBD crashes the kernel if a detached disk completes a request later, so this is done only to
-     * release the volume, and only after the driver has had its time to complete or fail the request.
+     * release the volume, and only after the driver's time for completing or failing the request has expired.
      */
     @Override
     public boolean cutOff(Call original) throws HostException {
@@ -140,7 +141,10 @@ final class DrbdHealth implements VolumeHealth {
         return false;
     }
 
-    /** Waits until the disk responds, or until its driver's recovery is overdue. */
+    /**
+     * Waits for a hung disk. Returns false once the disk responds, and true if it is still hung after its driver's
+     * recovery time.
+     */
     private boolean staysHung(Duration probeLimit) throws HostException {
         if (!isHung(Call.within(probeLimit))) {
             return false;

@@ -20,9 +20,10 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
 /**
- * The write hold of a managed resource (ADR 0011). With {@code fencing resource-and-stonith}, the kernel freezes a primary
- * that loses its replica, and only {@link #release} or a reconnect ends that. The setting is made on a connected primary
- * only, because DRBD would refuse to promote a disconnected one. Call with the monitor of the {@link DrbdVolume} held.
+ * The write hold of a managed resource (ADR 0011). With {@code fencing resource-and-stonith}, the kernel freezes a
+ * primary that loses its replica, until {@link #release} is called or the replica reconnects. Fencing is enabled only
+ * while the replica is connected, because DRBD would refuse to promote a disconnected resource that has it enabled.
+ * Call with the monitor of the {@link DrbdVolume} held.
  */
 final class DrbdHold {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdHold.class);
@@ -32,7 +33,7 @@ final class DrbdHold {
     private final DrbdVolume side;
     /** Whether writes are to be held; empty until the agent has set it. */
     private Optional<Boolean> wanted = Optional.empty();
-    /** The kernel's setting; empty until it has been read. */
+    /** Whether the write hold is enabled in the kernel; empty until the setting has been read. */
     private Optional<Boolean> armed = Optional.empty();
 
     private boolean frozen;
@@ -88,7 +89,7 @@ final class DrbdHold {
         return true;
     }
 
-    /** @param connected whether the replica is equal and connected */
+    /** @param connected whether the replica is connected and up to date */
     void beforePromotion(Volume volume, DrbdStatus now, boolean connected, Call call) throws HostException {
         follow(volume, now, call);
         if (connected && isWanted()) {
@@ -146,7 +147,9 @@ final class DrbdHold {
         set(volume, false, call);
     }
 
-    /** See {@link Mirror#endLink}. Without the hold, the disconnect freezes nothing. */
+    /**
+     * See {@link Mirror#endLink}. The write hold is disabled first, so that the disconnect does not freeze the primary.
+     */
     void endLink(String link, Optional<PrimaryRole.WhilePaused> first, Call call) throws HostException {
         MirrorRecord record = side.file.need();
         Volume volume = record.volume();
@@ -200,7 +203,8 @@ final class DrbdHold {
             return state;
         }
         Hold steady = isWanted() ? Hold.ON : Hold.OFF;
-        // A primary without a usable disk cannot acknowledge a write that its replica lacks.
+        // The kernel's setting matters only on a primary with a usable disk. Without one, a primary cannot acknowledge
+        // a write that its replica lacks.
         if (now.filter(status -> status.isPrimary() && status.isConsistent()).isEmpty()) {
             return state.withHold(
                     state.role() == Role.PRIMARY && !side.detached.isSet() && isWanted() ? Hold.STALE : steady);

@@ -34,7 +34,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
     private static final int SECTOR = 512;
     private static final int CHUNK_SECTORS = 256;
     private static final Pattern MERGE = Pattern.compile(" snapshot-merge (\\d+)/\\d+ (\\d+)");
-    /** Longer than the 5 s for which {@code dmsetup remove --retry} tries. */
+    /** The time limit of a suspension. It exceeds the 5 s that {@code dmsetup remove --retry} may spend on retries. */
     private static final Duration LONGEST_SUSPENSION = Duration.ofSeconds(8);
 
     enum Use {
@@ -131,7 +131,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
     /**
      * Takes a writable snapshot of the disk's first {@code bytes}, and returns its device.
      *
-     * @param store a sparse file for the changed blocks, which is created
+     * @param store where to create the sparse file that holds the changed blocks
      */
     Path take(Use use, long bytes, Path store, Call call) throws HostException {
         long sectors = sectors(required());
@@ -171,8 +171,8 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
     }
 
     /**
-     * Writes the store of an {@link Use#OLDER} snapshot back. DRBD must be down. Call again to finish an interrupted
-     * merge.
+     * Reverts the disk to an {@link Use#OLDER} snapshot by writing the blocks in its store back. DRBD must be down.
+     * Call again to finish an interrupted merge.
      */
     void merge(Path store, Call call) throws HostException {
         drop(Use.OLDER, call);
@@ -232,7 +232,10 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         whileSuspended(call, "--nolockfs", "resume", name);
     }
 
-    /** Runs dmsetup while the layer is suspended. Returns whether the suspension lasted until that had finished. */
+    /**
+     * Runs dmsetup while the layer is suspended. Returns whether the layer was still suspended when the command
+     * finished.
+     */
     private boolean whileSuspended(Call call, String... arguments) throws HostException {
         Path state = Path.of("/sys/block").resolve(required().getFileName()).resolve("dm/suspended");
         var commands = new Suspension.Commands(

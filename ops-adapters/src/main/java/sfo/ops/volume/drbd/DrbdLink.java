@@ -9,9 +9,9 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.Volume;
 
 /**
- * Chooses the one member to which a managed resource connects. DRBD accepts a connection from any address, so in a group
- * with spares each pair has its own secret, and a replica tries to connect only while its primary asks for that. Call with
- * the monitor of the {@link DrbdVolume} held.
+ * Chooses the one member to which a managed resource connects. DRBD accepts a connection from any address, so a group
+ * with spares takes two precautions: each pair of members has its own secret, and a replica tries to connect only while
+ * its primary invites it. Call with the monitor of the {@link DrbdVolume} held.
  */
 final class DrbdLink {
     private static final Duration INVITATION = Duration.ofSeconds(10);
@@ -38,7 +38,7 @@ final class DrbdLink {
         return peer;
     }
 
-    /** Ends a connection to any other member. */
+    /** Makes {@code member} the resource's peer, and ends any connection to another member. */
     void pairWith(Volume volume, String member, Call call) throws HostException {
         if (volume.managedDrbd().isEmpty() || !side.files().isPeer(volume, member)) {
             return;
@@ -64,7 +64,9 @@ final class DrbdLink {
         }
         side.publish(volume);
         String pending = side.admin(volume, call, "--dry-run", "adjust");
-        // DRBD 8.4 names a connection by its addresses. DRBD 9 has paths, and cannot change its node IDs online.
+        // Detect an address change in the dry run's output. DRBD 8.4 would disconnect, because it identifies a
+        // connection by its addresses. DRBD 9 would add a path. Skip a change that also adds a peer, because DRBD 9
+        // cannot change its node IDs online.
         boolean moved = side.files().isVersion9()
                 ? pending.contains(" new-path ") && !pending.contains(" new-peer ")
                 : pending.contains(" disconnect ");

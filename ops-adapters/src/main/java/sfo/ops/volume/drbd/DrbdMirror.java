@@ -143,12 +143,19 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 this::side);
     }
 
-    /** @param devices inspects a device that no resource uses */
+    /**
+     * Returns the operations that create a DRBD volume from existing data.
+     *
+     * @param devices inspects a device that no resource uses
+     */
     public ExistingVolumes existingOn(ExistingVolumes devices) {
         return new DrbdExistingVolumes(this, devices);
     }
 
-    /** Whether a creation from existing data was interrupted, or has not been served yet. */
+    /**
+     * Whether the volume was created from existing data and has not been served yet. Also true if that creation was
+     * interrupted.
+     */
     public boolean isKeeping(String group, String volume) {
         return Files.exists(data.resolve(group).resolve(volume + ".keep"));
     }
@@ -157,7 +164,9 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         return side(group, volume).file.record().isPresent();
     }
 
-    /** Records a managed volume whose disk another engine has left in this state. */
+    /**
+     * Takes over a volume from another engine. {@code record} describes the state in which that engine left the disk.
+     */
     public void takeOver(MirrorRecord record, Call call) throws HostException {
         DrbdVolume side = side(record.group(), record.volume().name());
         synchronized (side) {
@@ -242,7 +251,10 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** One process reports the events of all resources. While it is not running, each resource is polled. */
+    /**
+     * Starts the process that reports the events of all resources, if necessary. While that process is not running,
+     * polls each resource instead.
+     */
     private void tick() {
         boolean listens = events != null && events.isAlive();
         if (!listens && sides.values().stream().anyMatch(side -> Files.exists(side.file.sibling("json")))) {
@@ -438,7 +450,10 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         register(group, volume, false, call);
     }
 
-    /** Accepts writes that the peer lacks, for example after the loss of the peer, because this copy will be served. */
+    /**
+     * Provisions and registers the copy that will be served. This copy is therefore allowed to have writes that the
+     * peer lacks, for example after the loss of the peer.
+     */
     @Override
     public void adopt(String group, Volume volume, Call call) throws HostException {
         provision(group, volume, true, call);
@@ -475,7 +490,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             }
             if (!ours && now.isStandAlone()) {
                 if (now.disk().equals("Diskless")) {
-                    // Connecting would attach the disk without any checks.
+                    // Refuse a detached resource, because connecting would attach the disk without any checks.
                     String resource = DrbdVolume.resource(volume);
                     throw new HostException(
                             "DRBD resource " + resource + " has no disk attached. Run: drbdadm attach " + resource);
@@ -496,7 +511,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** Keeps an existing file system of the volume's type, with its data. */
+    /** Creates the file system, unless the device already has one of the volume's type. */
     @Override
     public void format(String group, Volume volume, Call call) throws HostException {
         Path point = data.resolve(group).resolve(volume.name() + ".format");
@@ -537,7 +552,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     public Target openTarget(String group, Volume volume, Claim claim, boolean equal, Call call) throws HostException {
         DrbdVolume side = side(group, volume.name());
         synchronized (side) {
-            // A handover keeps the connection, and with it the keys.
+            // Offer no key during a handover, which keeps the existing connection and its keys.
             Optional<String> key =
                     volume.hasTunnel() && !equal ? Optional.of(side.tunnel.publicKey(volume, call)) : Optional.empty();
             String session = new DrbdReplica(exec, side, volume).open(claim, call);
@@ -649,8 +664,8 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                             volume, member, target.tunnelKey().get(), call));
                 }
                 if (!equal) {
-                    // A new link needs a new name: the vote identifies links by name, and the replica offers its
-                    // previous name again.
+                    // Generate a name for a new link, because the replica vote identifies links by name. The name that
+                    // the replica offers cannot be used, because it repeats the previous link's name.
                     session =
                             record.target().equals(Optional.of(target)) ? record.session() : RecordStamps.newSession();
                 }
@@ -727,7 +742,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
     }
 
-    /** Returns false while the writes are held. */
+    /** Removes the link from the record. While writes are held, changes nothing and returns false. */
     private static boolean forgetLink(DrbdVolume side, Volume volume, Call call) throws HostException {
         synchronized (side) {
             if (side.hold.isArmed()

@@ -12,9 +12,9 @@ import sfo.ops.volume.drbd.kernel.DrbdSuperblock;
 import sfo.protocol.model.Volume;
 
 /**
- * The node ID of a managed resource on DRBD 9: 0 or 1, while the peer has the other. drbdadm derives the initial ID
- * from the pair's addresses. From then on the ID is kept, because DRBD refuses metadata with another ID. Call with the
- * monitor of the {@link DrbdVolume} held.
+ * The node ID of a managed resource on DRBD 9: one end of the connection has ID 0, and the other has ID 1. drbdadm
+ * derives the initial ID from the pair's addresses. From then on the ID is kept, because DRBD refuses metadata with
+ * another ID. Call with the monitor of the {@link DrbdVolume} held.
  */
 record DrbdNodeId(Exec exec, DrbdVolume side) {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdNodeId.class);

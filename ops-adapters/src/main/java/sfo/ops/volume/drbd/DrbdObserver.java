@@ -50,7 +50,10 @@ record DrbdObserver(DrbdVolume side) {
                 call);
     }
 
-    /** Returns whether the kernel's state may have changed. */
+    /**
+     * Applies the changes that the resource's current status calls for. Returns whether the kernel's state may have
+     * changed as a result.
+     */
     private boolean adjust(Volume volume, DrbdStatus now, Call call) throws HostException {
         side.interrupted |= !now.isEqual();
         if (now.isVerifying()) {
@@ -66,7 +69,8 @@ record DrbdObserver(DrbdVolume side) {
             side.hangUp(volume, now, call);
         }
         boolean armed = side.hold.follow(volume, now, call);
-        // Runs after hold.follow(), so that the resource file has the kernel's write hold before drbdadm applies it.
+        // This must run after hold.follow(), which copies the kernel's write hold setting to the resource file.
+        // Otherwise drbdadm could apply an outdated setting from that file.
         boolean moved = !uninvited && followAddresses(volume, now, call);
         boolean verifies = side.protection.follow(volume, now, call);
         boolean repairs = !verifies
@@ -79,7 +83,7 @@ record DrbdObserver(DrbdVolume side) {
         return armed || moved || verifies || uninvited || repairs;
     }
 
-    /** Whether a finished verification has marked blocks. */
+    /** Whether a finished verification has marked blocks as out of sync. */
     private boolean hasDifferences(DrbdStatus now) {
         return !side.verifying && now.isEqual() && !now.isVerifying() && now.outOfSync() > 0;
     }

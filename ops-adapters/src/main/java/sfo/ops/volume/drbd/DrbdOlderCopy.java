@@ -18,9 +18,9 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
 /**
- * Lets a managed replica return to its last consistent state while a resync overwrites it. DRBD reconnects by itself, so
- * the snapshot is taken as soon as the link is lost; it takes no space until a resync starts. A reboot ends it. Call
- * with the monitor of the {@link DrbdVolume} held.
+ * Lets a managed replica return to its last consistent state while a resync overwrites it. DRBD reconnects by itself,
+ * so the snapshot is taken as soon as the link is lost; it takes no space until a resync starts. The snapshot does not
+ * survive a reboot. Call with the monitor of the {@link DrbdVolume} held.
  */
 record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdOlderCopy.class);
@@ -48,7 +48,10 @@ record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
         return isRestoring() || layer.isUsable(Use.OLDER, call);
     }
 
-    /** Takes or drops the snapshot, as the state requires. A failure does not stop a resync, which restores redundancy. */
+    /**
+     * Takes or drops the snapshot, as the state requires. A failure here does not stop the resync, because the resync
+     * is needed to restore redundancy.
+     */
     void follow(MirrorRecord record, DrbdStatus now, Call call) {
         try {
             if (now.isPrimary() || now.isEqual() || now.hasEveryWrite() || now.isDetached()) {
@@ -81,7 +84,7 @@ record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
         return !now.isConnected() && now.isConsistent();
     }
 
-    /** Discards the copy before it uses the space that the journal needs. */
+    /** Discards the copy if free space is low, to leave room for the agent's journal. Returns whether it did. */
     boolean dropIfShortOfSpace(Call call) throws HostException {
         boolean drops = Files.exists(saving()) && space().isExhausted();
         if (drops) {

@@ -12,7 +12,10 @@ import java.util.Set;
  * @param values its settings or its status fields, depending on the source
  */
 record DrbdPeer(String name, boolean diskless, Map<String, String> values) {
-    /** The peers that may be the other appliance: those with a disk, narrowed by the members' names if one matches. */
+    /**
+     * Returns the peers that may be the other appliance. These are the peers that have a disk and a group member's
+     * name, or all peers with a disk if no name matches.
+     */
     static List<DrbdPeer> replicas(List<DrbdPeer> peers, Set<String> members) {
         List<DrbdPeer> withDisk =
                 peers.stream().filter(peer -> !peer.diskless()).toList();

@@ -19,7 +19,7 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.PrimaryVolume;
 
-/** Promotes a DRBD resource to primary, isolated from a former primary that is down or may return. */
+/** Promotes a DRBD resource to primary, and isolates it from a former primary that is down but may return. */
 final class DrbdPrimary implements Adapter<PrimaryVolume> {
     private final DrbdMirror mirror;
 
@@ -84,7 +84,8 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
                 record = side.file.need();
                 now = side.up(volume, call);
             }
-            // A primary without a usable disk serves the data from its replica.
+            // Accept a connection even if the local disk was detached, because DRBD then serves the data from the
+            // replica.
             boolean connected = now.peerHasEveryWrite()
                     && now.peerRole().equals("Secondary")
                     && (now.isEqual() || side.detached.isSet());
@@ -187,7 +188,11 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
         }
     }
 
-    /** @param served whether clients may have written, so that the state before the promotion cannot be restored */
+    /**
+     * Returns the record to store after a demotion.
+     *
+     * @param served whether clients may have written, so that the state before the promotion cannot be restored
+     */
     private static MirrorRecord demoted(DrbdVolume side, MirrorRecord record, boolean equal, boolean served, Call call)
             throws HostException {
         MirrorRecord next = record.linked("", "", Optional.empty()).after(Optional.empty());

@@ -49,7 +49,10 @@ final class DrbdProtection {
         changes = new ChangeDetector(exec, side.file, side.folder());
     }
 
-    /** Locks the disk if the resource is down, as it is after a boot until a primary asks for the replica. */
+    /**
+     * Locks the disk if the resource is down. After a boot, a replica's resource stays down until a primary asks it to
+     * connect.
+     */
     void claimIfDown(Volume volume, Call call) {
         try {
             if (side.backing(volume).isPresent()

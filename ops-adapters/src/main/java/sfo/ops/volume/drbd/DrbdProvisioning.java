@@ -167,7 +167,8 @@ final class DrbdProvisioning implements DrbdProvider {
         }
         Optional<Volume> former = recorded(side.file);
         boolean sameDisk = former.isPresent() && isSame(backing(former.get()).path(), backing.path());
-        // Our own resource may be using the disk, directly or through its layer, even if its record is gone.
+        // Skip the in-use check if our own resource is using the disk, directly or through its layer. That is possible
+        // even if the volume's record is gone.
         boolean ownHolder = side.layer(former.filter(any -> sameDisk).orElse(volume))
                         .covers()
                 || (now.isPresent()
@@ -203,7 +204,10 @@ final class DrbdProvisioning implements DrbdProvider {
         }
     }
 
-    /** Throws if the resource's name, minor, port or disk belongs to another one. Returns its status. */
+    /**
+     * Throws if the resource's name, minor, port or disk belongs to another resource. Returns the status of this
+     * volume's resource.
+     */
     Optional<DrbdStatus> checkNames(DrbdVolume side, Volume volume, Call call) throws HostException {
         files.requireNotForeign(volume);
         side.tunnel.requirePossible(volume);
@@ -269,7 +273,7 @@ final class DrbdProvisioning implements DrbdProvider {
     }
 
     /**
-     * Keeps an intact replica. Otherwise writes the files and the metadata.
+     * Writes the resource's files and metadata, unless this appliance already has an intact replica.
      *
      * @param source whether this replica is the source of the first synchronization
      */

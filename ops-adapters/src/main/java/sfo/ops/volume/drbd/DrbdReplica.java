@@ -38,7 +38,8 @@ record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
         boolean alone = !now.isConnected() && !side.isDiscarding(now) && side.wroteAlone(volume, call);
         boolean discardable = side.discardable.isSet();
         if (alone && !discardable && record.role() == Role.SECONDARY && record.sync() == Sync.LOST) {
-            // A replica is ahead only if its primary lost its disk. Overwriting it needs an operator's consent.
+            // Record the replica as standalone, so that overwriting it needs an operator's consent. It is ahead of its
+            // primary, which happens only if the primary lost its disk.
             side.file.save(record.as(Role.IDLE, Sync.SOLO, record.since()));
             throw new HostException(
                     "the replica of volume " + volume.name() + " has writes that the primary's disk has missed");
@@ -59,7 +60,8 @@ record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
         if (alone && discardable && !refused) {
             side.discardOwnWrites(volume, now, call);
         } else if (alone || (refused && DrbdLink.hasSpares(volume))) {
-            // Accept a full resync. The requesting primary is authorised, and may not know a spare's DRBD history.
+            // Accept a full resync. The requesting primary is authorised, but its DRBD metadata might have no history
+            // in common with that of a spare.
             side.giveUp(volume, call);
         }
         side.file.save(next);

@@ -14,7 +14,7 @@ import sfo.protocol.model.Volume;
 /**
  * The settings of a DRBD resource that differ from DRBD's defaults. Each peer includes the resource-wide settings.
  *
- * @param version9 whether peers are objects of their own, as in DRBD 9
+ * @param version9 whether each peer is configured separately, as in DRBD 9
  */
 record DrbdSettings(boolean version9, List<DrbdPeer> peers) {
     private static final Pattern OPTION = Pattern.compile(" --([\\w-]+)=(\\S+)");

@@ -39,7 +39,7 @@ final class DrbdStates {
      * Why a resource cannot become a volume in its current state, with the remedy.
      *
      * @param ours whether it is already a volume
-     * @param alone whether this side has writes that the other one lacks, and cannot get now
+     * @param alone whether the local disk has writes that the peer lacks and cannot currently receive
      * @param diverged whether DRBD has detected a split brain
      */
     static Optional<String> unfit(String resource, DrbdStatus now, boolean ours, boolean alone, boolean diverged) {

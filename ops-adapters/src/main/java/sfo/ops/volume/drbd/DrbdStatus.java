@@ -42,7 +42,7 @@ public record DrbdStatus(
     }
 
     /**
-     * Parses the status. If there are several peers, it describes the one that is among {@code members}; see
+     * Parses the status. If there are several peers, the result describes the peer that is among {@code members}; see
      * {@link DrbdPeer#replicas}.
      */
     static Optional<DrbdStatus> parse(String events, Set<String> members) {
@@ -101,7 +101,9 @@ public record DrbdStatus(
         return disk.equals("Inconsistent");
     }
 
-    /** The progress of an outgoing resync, even a paused one, as the part of the device that is in sync. */
+    /**
+     * The progress of an outgoing resync, running or paused. It is measured as the part of the device that is in sync.
+     */
     Optional<ResyncProgress> resync() {
         return replication.equals("SyncSource") || replication.equals("PausedSyncS")
                 ? Optional.of(ResyncProgress.copying(Math.max(0, bytes - outOfSync), bytes))

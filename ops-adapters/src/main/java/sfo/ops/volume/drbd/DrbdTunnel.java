@@ -12,11 +12,12 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /**
- * Keeps an encrypted volume's tunnel pointed at its peer, and says why it does not work. The agents repeat their exchange
- * of public keys for as long as DRBD is disconnected. Call with the monitor of the {@link DrbdVolume} held.
+ * Keeps an encrypted volume's tunnel pointed at its peer, and diagnoses the tunnel when it fails. The agents repeat
+ * their exchange of public keys for as long as DRBD is disconnected. Call with the monitor of the {@link DrbdVolume}
+ * held.
  */
 final class DrbdTunnel {
-    /** The length of a connection attempt, which lets WireGuard repeat a lost handshake twice. */
+    /** How long a connection attempt lasts. This is long enough for WireGuard to retry a lost handshake twice. */
     private static final Duration ATTEMPT = Duration.ofSeconds(15);
 
     private record Attempt(String ownKey, Peer peer, long startedAt, long receivedBefore) {}
@@ -74,7 +75,7 @@ final class DrbdTunnel {
         return device(volume).create(call);
     }
 
-    /** Accepts only this member, with this key. Returns the local public key. */
+    /** Makes {@code member}, identified by {@code publicKey}, the tunnel's only peer. Returns the local public key. */
     String exchange(Volume volume, String member, String publicKey, Call call) throws HostException {
         forgetIfAbandoned();
         exchangedAt = System.nanoTime();

@@ -16,11 +16,15 @@ record DrbdUsage(Set<String> resources, Set<Integer> minors, Set<Integer> ports,
     private static final Pattern PORT = Pattern.compile("\\b(?:address|floating)\\s[^;{]*:(\\d{1,5})\\s*[;{]");
     private static final Pattern DISK = Pattern.compile("disk\\s+\"?(/[^\\s\";\\[]+)");
 
-    /** @param except a resource to leave out */
+    /**
+     * Reads the host's DRBD configuration.
+     *
+     * @param except a resource to leave out
+     */
     static DrbdUsage read(Exec exec, String except, Call call) throws HostException {
         Exec.Output dump = exec.run(call, "drbdadm", "dump");
         if (!dump.ok() && !dump.err().contains("no resources defined")) {
-            // The output can contain secrets.
+            // Leave drbdadm's output out of the message, because it can contain secrets.
             throw new HostException("the DRBD configuration of this host is invalid; for details, run: drbdadm dump");
         }
         return parse(dump.out(), except);
@@ -41,7 +45,7 @@ record DrbdUsage(Set<String> resources, Set<Integer> minors, Set<Integer> ports,
         return usage;
     }
 
-    /** The minors in the kernel, configured or not. */
+    /** The DRBD minor numbers that exist in the kernel, including any that no configuration file names. */
     static List<Integer> activeMinors() throws HostException {
         String status = DrbdFiles.read(Path.of("/proc/diskstats")).orElse("");
         return all(Pattern.compile(" drbd(\\d+) "), status).stream()

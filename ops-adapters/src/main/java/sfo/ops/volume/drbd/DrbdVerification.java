@@ -9,9 +9,9 @@ import sfo.ops.volume.Comparison;
 import sfo.protocol.model.Volume;
 
 /**
- * DRBD's online verify. It marks the blocks that differ, and the next link copies them. The checksum algorithm is set
- * only during the verification, because DRBD refuses to connect to a peer whose resource file names a different
- * algorithm or no algorithm.
+ * DRBD's online verify. It marks the blocks that differ, so that they are copied to the replica afterwards. The
+ * checksum algorithm is set only during the verification, because DRBD refuses to connect to a peer whose resource file
+ * names a different algorithm or no algorithm.
  */
 record DrbdVerification(DrbdVolume side, Volume volume) implements Comparison.OnlineVerification {
     private static final Duration COMMAND = Duration.ofSeconds(30);

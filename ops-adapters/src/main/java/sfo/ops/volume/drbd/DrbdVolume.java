@@ -95,7 +95,7 @@ final class DrbdVolume {
         uninitialized = new MarkerFile(file.sibling("uninitialized"), "DRBD's metadata has yet to be written.");
     }
 
-    /** Returns whether the summary differs from the last one. */
+    /** Stores the summary, and returns whether it differs from the previous summary. */
     boolean announce(List<?> summary) {
         boolean changed = !summary.equals(announced);
         announced = summary;
@@ -140,7 +140,7 @@ final class DrbdVolume {
         return new Backing(layer.device().orElse(layer.disk()), volume);
     }
 
-    /** Freezes the file system of a managed volume. */
+    /** Returns the suspension that is used to freeze a managed volume's file system. */
     Suspension freeze() throws HostException {
         return suspension("frozen");
     }
@@ -297,12 +297,13 @@ final class DrbdVolume {
         }
     }
 
-    /** The disk below the resource, which can be read whatever its role. */
+    /** The disk below the resource, which can be read whether the resource is primary or secondary. */
     Backing below(Volume volume, Call call) throws HostException {
         if (backing(volume).isPresent()) {
             return new Backing(backing(volume).get(), volume);
         }
-        // The file system fills the whole resource, whatever the volume's defined size.
+        // Use the size that DRBD reports, because the file system fills the whole resource, whatever the volume's
+        // defined size.
         long bytes = status(volume, call)
                 .map(DrbdStatus::bytes)
                 .filter(size -> size > 0)
@@ -430,7 +431,10 @@ final class DrbdVolume {
         discarding = true;
     }
 
-    /** Marks the replica for a full resync. DRBD refuses that while the resource is up without a peer. */
+    /**
+     * Marks the replica for a full resync. Takes the resource down first, because DRBD refuses to invalidate a resource
+     * that is up without a peer.
+     */
     void giveUp(Volume volume, Call call) throws HostException {
         if (volume.managedDrbd().isPresent()) {
             // With new metadata, DRBD accepts a resync from any primary.
@@ -442,7 +446,8 @@ final class DrbdVolume {
         up(volume, call);
         DrbdSettings settings = configured(volume, call);
         if (settings.version9()) {
-            // DRBD 9 detects a split brain from the generation identifiers even if one disk is Inconsistent.
+            // Also pass --discard-my-data, because DRBD 9 detects a split brain from the generation identifiers even if
+            // one disk is Inconsistent.
             adminReplica(volume, call, "connect", "--discard-my-data");
             discarding = true;
             if (settings.peers().size() > 1) {
@@ -452,7 +457,10 @@ final class DrbdVolume {
         }
     }
 
-    /** Whether {@link #giveUp} is waiting for the primary. Repeating it would abort the handshake. */
+    /**
+     * Whether the connection attempt that {@link #giveUp} started is still waiting for the primary. Another call to
+     * that method would abort the handshake.
+     */
     boolean isDiscarding(DrbdStatus now) {
         return discarding && (now.isInconsistent() || discardable.isSet()) && !now.isStandAlone();
     }

@@ -21,8 +21,9 @@ import sfo.ops.exec.Tools;
 import sfo.protocol.model.Cidr;
 
 /**
- * The WireGuard device that carries one TCP port, over the UDP port of the same number. Both ends of the connection have
- * loopback addresses, which the kernel routes through no other device, so nothing can travel in clear text (ADR 0015).
+ * The WireGuard device that carries one TCP port, over the UDP port of the same number. Both ends of the TCP connection
+ * use loopback addresses. The kernel never routes these through an ordinary NIC, so nothing can travel in clear text
+ * (ADR 0015).
  */
 record WireGuardDevice(Exec exec, int port) {
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{43}=");
@@ -74,7 +75,11 @@ record WireGuardDevice(Exec exec, int port) {
         }
     }
 
-    /** @param address its mirror address */
+    /**
+     * The remote end of the tunnel.
+     *
+     * @param address the peer's mirror address
+     */
     record Peer(String publicKey, InetAddress address, End end) {}
 
     static List<Lack> lacks() {
@@ -119,7 +124,7 @@ record WireGuardDevice(Exec exec, int port) {
         return mtuAt(Cidr.literal("address", end.address(port))).isPresent();
     }
 
-    /** The MTU of the interface that has this address, if one has. */
+    /** The MTU of the interface that has this address; empty if no interface has it. */
     private static Optional<Integer> mtuAt(InetAddress address) throws HostException {
         try {
             NetworkInterface owner = NetworkInterface.getByInetAddress(address);
@@ -147,8 +152,8 @@ record WireGuardDevice(Exec exec, int port) {
     }
 
     /**
-     * Makes this the only peer. A current session is kept, because DRBD may be connecting through it. Without a
-     * session, the peer is configured afresh, which discards its handshake timestamp.
+     * Makes {@code peer} the device's only peer. A current session is kept, because DRBD may be connecting through it.
+     * Without a session, the peer is configured afresh, which discards its handshake timestamp.
      *
      * @param local this appliance's mirror address
      */
@@ -173,11 +178,15 @@ record WireGuardDevice(Exec exec, int port) {
         exec.need(call, argv, "");
         String mtu = String.valueOf(mtuAt(local).orElse(ETHERNET_MTU) - OVERHEAD);
         exec.need(call, "ip", "link", "set", name(), "mtu", mtu, "up");
-        // Only a route in the local table takes precedence over the one for 127.0.0.0/8.
+        // Use the local table, because only a route in that table takes precedence over the route for 127.0.0.0/8.
         exec.need(call, "ip", "route", "replace", "table", "local", inner, "dev", name());
     }
 
-    /** @param handshakes a line for each peer, with its key and the time of its latest handshake */
+    /**
+     * Returns the keys of the peers that are unwanted or whose session has expired.
+     *
+     * @param handshakes a line for each peer, with its key and the time of its latest handshake
+     */
     static List<String> obsoletePeers(String handshakes, String wanted, Instant now) {
         return handshakes
                 .lines()

@@ -56,7 +56,10 @@ public record DrbdSuperblock(long currentUuid, Optional<Integer> nodeId) {
                 : Optional.empty();
     }
 
-    /** Whether this is the generation that {@code drbdadm get-gi} has printed. The lowest bit only records the role. */
+    /**
+     * Whether the superblock's current UUID matches the output of {@code drbdadm get-gi}. Ignores the lowest bit, which
+     * only records the role.
+     */
     public boolean isOf(String identifiers) {
         return LongStream.of(currentUuid, currentUuid ^ 1)
                 .mapToObj(HexFormat.of().withUpperCase()::toHexDigits)
