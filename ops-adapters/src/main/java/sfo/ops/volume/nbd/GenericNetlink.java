@@ -74,7 +74,10 @@ public final class GenericNetlink {
 
     private GenericNetlink() {}
 
-    /** The family ID of a loaded module that this thread's network namespace can reach. */
+    /**
+     * Looks up a generic netlink family's ID. Empty if its module is not loaded, or cannot be reached from this
+     * thread's network namespace.
+     */
     public static OptionalInt family(String name) throws IOException {
         try {
             return command(CONTROL, GET_FAMILY, new Attributes().text(FAMILY_NAME, name), FAMILY_ID);

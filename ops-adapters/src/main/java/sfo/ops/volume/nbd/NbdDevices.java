@@ -25,17 +25,20 @@ import sfo.ops.volume.nbd.GenericNetlink.Attributes;
  */
 public final class NbdDevices {
     /**
-     * How long requests wait for a new core daemon. In effect they wait until {@link #fail}, because the daemon's start
-     * may wait for the replica vote.
+     * How long requests wait for a new core daemon. The limit is practically infinite, because the daemon's start may
+     * wait for the replica vote. {@link #fail} ends the wait.
      */
     private static final Duration RECONNECT = Duration.ofDays(365);
     /** The timeout after which requests that were in flight to a dead daemon are sent again. */
     private static final Duration RESEND = Duration.ofSeconds(10);
-    /** The block size of a loop device. XFS refuses a device with larger blocks than the one that it was created on. */
+    /**
+     * The block size of our NBD devices, which matches that of a loop device. XFS refuses a device whose blocks are
+     * larger than those of the device on which the file system was created.
+     */
     private static final long BLOCK = 512;
     /**
-     * The maximum request size. The replica flushes after each request, and Linux 6.1 splits writes at 128 KiB. Larger
-     * requests would cost memory, because the daemon buffers 16 of them.
+     * The maximum request size. It is raised from the 128 KiB default of Linux 6.1, because the replica flushes after
+     * each request. A still higher limit would cost memory, because the daemon buffers 16 requests.
      */
     private static final int REQUEST_KIBIBYTES = 1024;
 
@@ -168,7 +171,8 @@ public final class NbdDevices {
         try {
             ask(RECONFIGURE, to(socket, client).number(INDEX, number(device.get())));
         } catch (GenericNetlink.Refused givenUp) {
-            // The kernel refuses to reconnect the device, for example after an unmount that did not finish.
+            // Disconnect the device, because the kernel refuses to reconnect it. This can happen after an unmount that
+            // did not finish.
             disconnect(socket, call);
             return false;
         }

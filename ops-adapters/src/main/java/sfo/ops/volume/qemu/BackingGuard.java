@@ -65,7 +65,7 @@ final class BackingGuard {
         }
     }
 
-    /** Records the backing as it is now. */
+    /** Stores the backing's current identity. */
     void record(Call call) throws HostException {
         needOpenByDaemon();
         try {

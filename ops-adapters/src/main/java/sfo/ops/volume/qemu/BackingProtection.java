@@ -52,7 +52,9 @@ final class BackingProtection {
         void run() throws HostException;
     }
 
-    /** Starts whatever protection is missing, and looks for changes. */
+    /**
+     * Starts the device lock and the change watcher where they are missing, and checks the backing for outside changes.
+     */
     void refresh(Backing backing, Call call) throws HostException {
         hold(backing, call);
         boolean open = side.coreDaemon.running();
@@ -101,7 +103,9 @@ final class BackingProtection {
         }
     }
 
-    /** Runs an action that starts the core daemon, unless it is running already. */
+    /**
+     * Runs {@code start} with the backing protected. That action starts the core daemon if it is not already running.
+     */
     void open(Backing backing, Call call, Action start) throws HostException {
         needOpenable(backing);
         refresh(backing, call);

@@ -16,9 +16,9 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
 /**
- * A marker file which says that a primary was equal to its replica when the system shut down. It holds the mirror's
- * session. The next boot tracks that session's changes from an empty bitmap, so the two disks need no comparison. Call
- * with the {@link QemuVolume} locked.
+ * A marker file which says that a primary was equal to its replica when the system shut down. It contains the mirror's
+ * session ID. After the next boot, change tracking resumes for that session with an empty bitmap, so the two disks need
+ * no comparison. Call with the {@link QemuVolume} locked.
  */
 final class CleanShutdown {
     private final QemuVolume side;
@@ -31,8 +31,8 @@ final class CleanShutdown {
     }
 
     /**
-     * Withdraws the unmounted volume from the host, and writes the marker if the replica has every write. The link stays
-     * up: the standby trusts its replica only if the link ends at the same time as the primary's appliance.
+     * Removes the unmounted volume's NBD device or FUSE file, and writes the marker if the replica has every write. The
+     * link stays up: the standby trusts its replica only if the link ends when the primary's appliance goes down.
      */
     void record(Backing backing, Call call) throws HostException {
         if (side.needRecord().role() != Role.PRIMARY || !side.coreDaemon.running()) {

@@ -33,11 +33,14 @@ final class CoreDaemon {
     /** The name of the node and export of a point-in-time view of the volume. */
     static final String INSTANT = "instant";
 
-    /** The two node names between which a replaceable connection below {@link #REMOTE} alternates. */
+    /**
+     * The node names for the replaceable connection below {@link #REMOTE}. Each replacement takes the name that is not
+     * in use.
+     */
     private static final List<String> LINKS = List.of("link-0", "link-1");
 
     static final String BACKING = "backing";
-    /** The node, and its bitmap, from which one round of a resync copies. */
+    /** The name of the source node for one round of a resync, and of that node's bitmap. */
     static final String ROUND = "round";
 
     private static final String REFUSAL = "refusal";
@@ -46,7 +49,10 @@ final class CoreDaemon {
 
     private static final String IMAGE = "image";
     private static final String FILTER = "copy-before-write";
-    /** The ID of the replica's export. Older agents' exports without TLS have another ID, so they are reopened. */
+    /**
+     * The ID of the replica's export. Older agents exported without TLS under a different ID, so their exports do not
+     * match and are reopened.
+     */
     private static final String TO_PRIMARY = "tls-to-primary";
 
     private static final String TO_FRONT = "to-front";
@@ -56,7 +62,7 @@ final class CoreDaemon {
     private static final long BITMAP_BITS = 1L << 27;
     /** The name of the temporary node, export and bitmap that {@link #mark} uses. */
     private static final String MARKS = "marks";
-    /** A year: with the policy BLOCK a write waits for the link as long as it takes. */
+    /** A practically infinite wait (one year). With the policy BLOCK, a write waits until the link returns. */
     static final long FOREVER_SECONDS = 31_536_000;
 
     private static final String WITHOUT_TLS =
@@ -88,9 +94,9 @@ final class CoreDaemon {
     }
 
     /**
-     * @param reserved whether the backing file keeps all its blocks
-     * @param direct whether to use direct I/O; buffered writes need memory, and can deadlock when it is full of pages
-     *     that wait for this daemon
+     * @param reserved whether the backing file must stay fully allocated
+     * @param direct whether to use direct I/O; buffered writes need memory, and can deadlock when memory is full of
+     *     dirty pages that are waiting for this daemon
      */
     static List<String> arguments(Path backing, boolean device, boolean direct, long bytes, boolean reserved) {
         Map<String, Object> file = new LinkedHashMap<>();
@@ -256,7 +262,7 @@ final class CoreDaemon {
             throw new HostException("the link was set up by an earlier release and cannot be replaced while in use");
         }
         String next = LINKS.get(nodes.containsKey(LINKS.get(0)) ? 1 : 0);
-        // Reopening the volume too, unchanged, holds back client writes during the switch.
+        // Also reopen the volume's node, with unchanged options, so that client writes are paused during the switch.
         Map<String, Object> unchanged =
                 volume(BACKING, volume.path("image").path("virtual-size").asLong());
         keys.use(daemon, DaemonKeys.CLIENT, call, tls -> {
@@ -279,7 +285,7 @@ final class CoreDaemon {
             try {
                 drop(link, call);
             } catch (Qmp.Refused inUse) {
-                // QEMU refuses to drop the node that the mirror is using.
+                // Keep this node. QEMU refuses to drop it because the mirror is using it.
             }
         }
     }
@@ -355,9 +361,10 @@ final class CoreDaemon {
     }
 
     /**
-     * Adds the node {@link #ROUND}, and moves the bitmap's content to it. A backup job puts a copy-before-write filter
-     * above its source, which fails or delays a write whenever the target does. Clients write below this node, so they
-     * do not pass the filter. Their writes during the round are marked in the original bitmap.
+     * Adds the node {@link #ROUND}, and moves the bitmap's content to it. The extra node protects clients from the
+     * copy-before-write filter that a backup job puts above its source. That filter fails or delays writes whenever the
+     * target fails or is slow. Clients write below the extra node, so they bypass the filter. Their writes during the
+     * round are marked in the original bitmap.
      */
     void beginRound(String bitmap, Call call) throws HostException {
         drop(ROUND, call);
@@ -435,7 +442,8 @@ final class CoreDaemon {
 
     /**
      * Exports a point-in-time view of the volume, saving each block to {@code image} before it is overwritten. If
-     * saving fails or takes seconds, the view breaks. A backup job would fail the client's write instead.
+     * saving fails or takes seconds, the view breaks and the client's write continues. A backup job is not used,
+     * because it would fail the client's write.
      */
     void holdInstant(Backing backing, Backing image, Call call) throws HostException {
         holdInstant(backing, rawImage(image), Map.of("type", "nbd"), call);
@@ -487,7 +495,11 @@ final class CoreDaemon {
         daemon.execute(call, "block-export-add", export);
     }
 
-    /** Whether the daemon's only point-in-time view is in use: {@code nbd} for an image, or {@code fuse} for a mounted copy. */
+    /**
+     * Whether the daemon's single point-in-time view is currently exported with this type.
+     *
+     * @param type {@code nbd} for a snapshot image, or {@code fuse} for a mounted copy
+     */
     synchronized boolean exportsInstant(String type, Call call) throws HostException {
         return daemon.execute(call, "query-block-exports", Map.of())
                 .valueStream()
@@ -553,7 +565,7 @@ final class CoreDaemon {
         daemon.execute(call, "block-dirty-bitmap-remove", Map.of("node", NODE, "name", name));
     }
 
-    /** Bytes written since each bitmap was added (or last copied), by its name, oldest first. */
+    /** Maps each bitmap's name to the number of bytes that it marks as dirty. The oldest bitmap comes first. */
     Map<String, Long> bitmaps(Call call) throws HostException {
         return bitmaps(NODE, call);
     }

@@ -15,16 +15,16 @@ import sfo.ops.volume.Mirror;
 import sfo.ops.volume.disk.DiskErrors;
 
 /**
- * Finds the ranges in which a partly filled replica differs when no record of them exists, such as after a failed
- * primary or an interrupted copy. Each appliance reads its own disk, and only checksums are sent. A bitmap tracks the
- * writes made in the meantime.
+ * Finds the ranges in which a non-empty replica differs from its primary. Used when no bitmap records these ranges,
+ * such as after a primary's failure or an interrupted copy. Each appliance reads its own disk, and only checksums are
+ * sent. A bitmap tracks the writes made in the meantime.
  */
 record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
     /** Pieces per batch. A stop request waits for at most one batch. */
     private static final int AT_ONCE = 128;
     /**
-     * The number of consecutive unreadable batches after which the comparison fails. Until then, such a batch is
-     * copied.
+     * The number of consecutive unreadable batches after which the comparison fails. Below this limit, an unreadable
+     * batch is treated as different, and copied.
      */
     private static final int REFUSALS = 3;
 
@@ -37,7 +37,11 @@ record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
         void compared(long end, List<Range> differ) throws HostException;
     }
 
-    /** @param stopped polled while waiting for the replica */
+    /**
+     * Compares the volume in batches, and passes each result to {@code part}.
+     *
+     * @param stopped whether to stop; polled while waiting for the replica
+     */
     void find(BooleanSupplier stopped, Part part, Call call) throws HostException {
         long all = here.volume().bytes();
         long step = (long) AT_ONCE * Mirror.PIECE;
@@ -62,7 +66,7 @@ record Differences(Backing here, DiskErrors errors, Mirror.OtherSide there) {
         return errors.has(here.path(), DiskErrors.Failure.READ);
     }
 
-    /** As {@link Backing#sums}, and records a read that the disk fails. */
+    /** Like {@link Backing#sums}, but also records a disk read error in {@code errors}. */
     static List<Long> sums(Backing backing, DiskErrors errors, long first, int count, Call call) throws HostException {
         try {
             return backing.sums(first, count, call);

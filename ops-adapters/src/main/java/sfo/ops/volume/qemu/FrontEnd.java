@@ -24,9 +24,9 @@ import sfo.protocol.model.Volume;
 
 /**
  * Presents a primary volume to its host: as a device of the kernel's NBD client or, if that is unavailable, as a file
- * that a second storage daemon exports through FUSE. Both send their requests to the core daemon's socket and wait
- * while that daemon restarts, without a limit, because the restart may wait for the replica vote. Only {@link #abort}
- * fails them. A volume keeps the method it started with.
+ * that a second storage daemon exports through FUSE. Both send their requests to the core daemon's socket. While that
+ * daemon restarts, requests wait indefinitely, because the restart may wait for the replica vote. Only {@link #abort}
+ * fails the waiting requests. A volume keeps the method it started with.
  */
 final class FrontEnd {
     private static final Logger LOG = LoggerFactory.getLogger(FrontEnd.class);
@@ -169,9 +169,9 @@ final class FrontEnd {
      * and to write zeros. QEMU 7.2 turns a hole into a discard, and its mirror drops discards, so the old data would
      * stay. After ENOSYS, FUSE reports that holes are not supported, and the kernel writes the zeros itself.
      *
-     * <p>Later versions turn a hole into a request to write zeros only if that is fast. If the primary's backing
-     * accepts it and the replica's does not, the mirror job fails. ENOTSUP refuses such a request, and makes QEMU carry
-     * out any other request for zeros as an ordinary write.
+     * <p>Later QEMU versions turn a hole into a "fast zero" request, which a backing may reject. If the primary's
+     * backing accepts the request and the replica's does not, the mirror job fails. ENOTSUP refuses such a request, and
+     * makes QEMU carry out any other request for zeros as an ordinary write.
      */
     private static Map<String, Object> refusingHoles(Map<String, Object> client) {
         List<Map<String, Object>> refusals = List.of(

@@ -26,7 +26,8 @@ import sfo.protocol.model.Target;
 final class GroupConsistency {
     private static final Logger LOG = LoggerFactory.getLogger(GroupConsistency.class);
     /**
-     * Replicas lost within this interval form a set. A resync of one waits this long for the primaries of the others.
+     * Replicas that lost their links within this interval of each other form a set. Before a replica in a set is
+     * resynced, it waits at most this long for the primaries of the other replicas to return.
      */
     private static final Duration SET_WINDOW = Duration.ofMinutes(1);
     /** A primary that has returned responds within this time. */
@@ -49,8 +50,8 @@ final class GroupConsistency {
     }
 
     /**
-     * Atomically blocks the links of the group's other volumes before this one continues standalone. Each link stays
-     * blocked until it is created again, which both ends see as a network failure.
+     * Atomically blocks the links of the group's other volumes before the given volume continues standalone. Both ends
+     * see a blocked link as a network failure. Each link stays blocked until it is created again.
      *
      * @return whether the links were blocked
      */
@@ -155,14 +156,22 @@ final class GroupConsistency {
         T of(QemuVolume side) throws HostException;
     }
 
-    /** Locks one volume at a time, because two volumes may query each other. */
+    /**
+     * Queries a volume under its lock. Only one volume is locked at a time, because two volumes that query each other
+     * could otherwise deadlock.
+     */
     private <T> T ask(QemuVolume side, Question<T> question) throws HostException {
         List<T> answer = new ArrayList<>();
         sides.with(side.group, side.name, locked -> answer.add(question.of(locked)));
         return answer.get(0);
     }
 
-    /** @param end when the replica that is to be resynced lost its link */
+    /**
+     * Whether the resync can stop waiting for {@code other}: its primary has returned, or it is not in the same set of
+     * lost replicas.
+     *
+     * @param end when the replica that is to be resynced lost its link
+     */
     private static boolean isBack(QemuVolume other, Instant end, Instant asked, Call call) throws HostException {
         other.examine(call);
         boolean together = wholeUntil(other)

@@ -88,7 +88,7 @@ final class KeyRenewal {
                     && record.target().isPresent()
                     && side.core.reconnectRemote(record.target().get(), call);
             if (renewed) {
-                // The examination sets the new socket's timeout.
+                // Examine the volume again, because that sets the timeout on the new socket.
                 side.examine(call);
             }
             return renewed;
@@ -102,7 +102,7 @@ final class KeyRenewal {
         return true;
     }
 
-    /** Warns if the daemon could not be given the renewed certificate, and the one that it has expires soon. */
+    /** Warns if the daemon could not be given the renewed certificate, and its current certificate expires soon. */
     Optional<Reason> finding(QemuVolume side, String appliance) throws HostException {
         Failure failure = failures.get(side);
         if (failure == null) {

@@ -74,7 +74,7 @@ final class MirrorJobs {
                         "block-job-set-speed",
                         Map.of("device", JOB, "speed", mirroring == Mirroring.COPYING ? limit : 0));
             } catch (Qmp.Refused endedMeanwhile) {
-                // The next probe notices that the job has ended.
+                // The job has ended in the meantime. The next probe will notice that.
             }
         }
     }
@@ -141,7 +141,7 @@ final class MirrorJobs {
         return why;
     }
 
-    /** Whether a mirror that is up to date is waiting for a write. */
+    /** Whether the mirror job has finished its resync and has a write in flight. */
     boolean hasPendingWrites(Call call) throws HostException {
         return job(JOB, call)
                 .filter(job -> job.path("status").asText().equals("ready") && !isIdle(job))
@@ -155,9 +155,9 @@ final class MirrorJobs {
     }
 
     /**
-     * Makes an idle mirror job notice a broken link, with a graceful cancel, so that it can then be aborted. Otherwise
-     * removing the link would block the daemon's monitor for the whole reconnect delay. A job with writes in flight has
-     * already noticed, and a graceful cancel would block it.
+     * Sends a graceful cancel to an idle mirror job. This makes the job notice a broken link, so that it can then be
+     * aborted. Otherwise removing the link would block the daemon's monitor for the whole reconnect delay. Do not call
+     * this for a job with writes in flight: that job has already noticed, and a graceful cancel would block it.
      */
     private void noticeBrokenLink(Call call) throws HostException {
         cancel(JOB, false, call);
@@ -213,7 +213,7 @@ final class MirrorJobs {
      *
      * @param limited whether the rate limit applies
      * @param listener called repeatedly with the progress of this copy
-     * @param abandoned ends the wait, but not the job
+     * @param abandoned when it returns true, this method stops waiting, but the job keeps running
      */
     void copyRound(boolean limited, Consumer<ResyncProgress> listener, BooleanSupplier abandoned, Call call)
             throws HostException {

@@ -22,8 +22,8 @@ import sfo.protocol.model.MirrorState.Sync;
 
 /**
  * Lets a replica return to its last consistent state while a resync overwrites it. The daemon saves each block in a
- * qcow2 file before its first change. That file is complete only after the daemon has closed it, so the copy ends with
- * the daemon. Call with the {@link QemuVolume} locked.
+ * qcow2 file before its first change. That file is complete only after the daemon has closed it, so the copy is lost if
+ * the daemon exits first. Call with the {@link QemuVolume} locked.
  */
 record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
     private static final Logger LOG = LoggerFactory.getLogger(OlderCopy.class);
@@ -53,10 +53,10 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
     }
 
     /**
-     * Starts saving blocks. Call before the first write of a resync. A failure does not stop the resync, which restores
-     * redundancy.
+     * Starts saving blocks. Call before the first write of a resync. A failure here does not stop the resync, because
+     * the resync is needed to restore redundancy.
      *
-     * @param consistent whether the replica is usable now; otherwise an interrupted resync continues
+     * @param consistent whether the replica is usable now; false when an interrupted resync is being resumed
      */
     void begin(boolean consistent, Call call) throws HostException {
         if (!consistent && !Files.exists(restoring()) && isSaving(call)) {
@@ -74,7 +74,7 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
     }
 
     private void save(Call call) throws HostException, IOException {
-        // Drop any point-in-time copy of a drill, which is valid only for the link during which it was taken.
+        // Drop any point-in-time copy that a drill took. Such a copy is valid only until the mirror link is replaced.
         side.core.dropInstant(call);
         Files.createDirectories(folder);
         Files.createFile(saving(), PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
@@ -98,7 +98,7 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
         side.core.layOver(FILTER, call);
     }
 
-    /** Discards the copy before it uses the space that the journal and the replicas need. */
+    /** Discards the copy if free space is low, to leave room for the agent's journal and the replicas. */
     void dropIfShortOfSpace(Call call) throws HostException {
         if (Files.exists(saving()) && space().isExhausted()) {
             LOG.warn("Giving up the older state of {}/{}: {} is nearly full", side.group, side.name, folder);

@@ -261,7 +261,7 @@ final class Primary {
         side.vote.release();
     }
 
-    /** Releases the writes that wait, by the policy BLOCK, for a replica that no longer exists. */
+    /** Releases the writes that the policy BLOCK is holding for a replica that no longer exists. */
     static void stopWaiting(QemuVolume side, Call call) throws HostException {
         side.examine(call);
         if (side.needRecord().sync() == Sync.BLOCKED) {

@@ -85,8 +85,8 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
     }
 
     /**
-     * Summarizes the state for the facts. It omits detail, so that the facts do not change when a replica loses its
-     * primary between two inspections.
+     * Summarizes the state for the result of an inspection. Several states share one summary, so that the result does
+     * not change when a replica loses its primary between two inspections.
      */
     private static String content(Sync sync) {
         return switch (sync) {
@@ -109,8 +109,8 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
     }
 
     /**
-     * Restores the older copy, and returns whether it tried to. A restore takes as long as the interrupted resync had
-     * been writing.
+     * Restores the replica's state from before an interrupted resync, and returns whether a restore was attempted. A
+     * restore takes about as long as that resync had spent writing.
      */
     private boolean restoreOlder(PrimaryVolume resource, Call call) throws HostException {
         QemuVolume side = mirror.side(resource.group(), resource.volume().name());
@@ -155,7 +155,7 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
             side.save((record.role() == Role.PRIMARY ? again(side, record, claim) : promoted(side, record, resource))
                     .of(volume));
             if (record.role() != Role.PRIMARY && side.coreDaemon.hasWorkingUpdate(call)) {
-                // Restart the daemon to load the update. It is unused now, and is started again below.
+                // Stop the daemon while it is unused, so that the start below runs the updated QEMU.
                 side.coreDaemon.end(call);
             }
             if (equalToReplica) {
@@ -248,8 +248,9 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
     }
 
     /**
-     * Demotes the volume. If it had a replica daemon before, it gets a new one, without the primary's state. After a reboot,
-     * that waits until a primary connects, because the backing may now be missing, mounted by the host or another disk.
+     * Demotes the volume. If a daemon was running for the replica before the promotion, starts a fresh daemon without
+     * the primary's state. After a reboot, this start is deferred until a primary connects, because the backing may now
+     * be missing, be mounted by the host, or be a different disk.
      */
     private void demote(QemuVolume side, Facts before, Call call) throws HostException {
         boolean rebooted = !side.needRecord().ofThisBoot() && !side.coreDaemon.running();
@@ -294,7 +295,11 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
         mirror.startCore(side, volume, call);
     }
 
-    /** @param served whether clients may have written, so that the state before the promotion cannot be restored */
+    /**
+     * Returns the record to store after a demotion.
+     *
+     * @param served whether clients may have written, so that the state before the promotion cannot be restored
+     */
     private static MirrorRecord demoted(QemuVolume side, boolean served, Call call) throws HostException {
         MirrorRecord record = side.needRecord();
         boolean equal = side.coreDaemon.running() && side.core.bitmaps(call).getOrDefault(QemuVolume.ORDERLY, 1L) == 0;

@@ -94,7 +94,7 @@ final class Provisioning {
         }
     }
 
-    /** Keeps an intact replica. Otherwise starts an empty one. */
+    /** Creates an empty replica, unless this appliance already has an intact one. */
     void create(Call call) throws HostException {
         if (isIntact(call)) {
             side.save(side.needRecord().of(volume));

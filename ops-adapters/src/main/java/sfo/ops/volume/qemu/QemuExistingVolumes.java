@@ -54,7 +54,8 @@ final class QemuExistingVolumes implements ExistingVolumes {
             // Release the lock that an interrupted creation has left.
             side.protection.device.release(call);
         }
-        // Mount beside the volume's directory, which may not exist yet and must not be left behind after a refusal.
+        // Put the temporary mount point beside the volume's directory, not inside it. That directory may not exist yet,
+        // and must not be left behind if the device is refused.
         Path probe = side.folder().resolveSibling(side.folder().getFileName() + "@probe");
         // Remove any mount that a killed agent has left.
         Mounts.unmount(mirror.exec(), probe, call);

@@ -25,7 +25,7 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
  * restarted while writes are paused. No write is acknowledged in between, so the copies stay equal and need no resync.
  */
 public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
-    /** How long after the link ends a replica still accepts that it is identical to its primary. */
+    /** How long after the link has ended a replica may still be reopened as identical to its primary. */
     private static final Duration FRESH = Duration.ofSeconds(5);
 
     @Override

@@ -108,8 +108,8 @@ final class QemuHealth implements VolumeHealth {
     }
 
     /**
-     * Records the failed requests. Skips those that a visible problem explains, because that problem is reported as a
-     * separate fault, which clears when the problem ends.
+     * Records the failed requests. Skips failures that a directly visible problem explains. That problem is reported as
+     * a separate fault, which clears as soon as the problem ends.
      */
     void collectErrors(Call call) throws HostException {
         // Synchronize with the mirror's own probe, so that a diagnosis cannot miss an error that is being recorded.
@@ -153,7 +153,8 @@ final class QemuHealth implements VolumeHealth {
     }
 
     /**
-     * Reports a fault only if it concerns the disk that the daemon has open, because the path may now lead to another.
+     * Reports a fault only if it concerns the disk that the daemon has open, because the path may now lead to a
+     * different disk.
      */
     private Optional<Fault> inspectOpenDisk() throws HostException {
         Volume sized = side.needRecord().volume();
@@ -288,7 +289,10 @@ final class QemuHealth implements VolumeHealth {
         }
     }
 
-    /** Stops the front end first. No write is acknowledged after that, so the state of the mirror is final. */
+    /**
+     * Fails all requests to the volume. Stops the front end first. No write is acknowledged after that, so the state of
+     * the mirror is final.
+     */
     @Override
     public boolean cutOff(Call call) throws HostException {
         side.front.abort(call);

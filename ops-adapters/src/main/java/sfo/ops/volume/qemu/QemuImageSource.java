@@ -10,7 +10,10 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.SnapshotImages;
 
-/** Clones the backing file where its file system can, and otherwise copies the volume through the storage daemon. */
+/**
+ * Clones the backing file if its file system supports reflinks, and otherwise copies the volume through the storage
+ * daemon.
+ */
 record QemuImageSource(Exec exec, QemuVolume side, Backing backing) implements SnapshotImages.Source {
     @Override
     public void copyTo(Backing image, Call call) throws HostException {

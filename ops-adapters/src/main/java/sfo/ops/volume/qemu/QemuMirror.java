@@ -45,9 +45,8 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
 /**
- * The built-in mirror, based on qemu-storage-daemon. It needs no root file system, and nothing of it runs inside the
- * agent. Each volume has a core daemon (backing storage, export, mirror job, change tracking) and, on the primary, a
- * {@link FrontEnd}.
+ * The built-in mirror, based on qemu-storage-daemon. The data path runs entirely outside the agent. Each volume has a
+ * core daemon (backing storage, export, mirror job, change tracking) and, on the primary, a {@link FrontEnd}.
  */
 public final class QemuMirror implements Mirror, AutoCloseable {
     static final Duration TICK = Duration.ofSeconds(1);
@@ -70,7 +69,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
      *
      * @param appliance this appliance's name, for {@link Volume#backing()}
      * @param data the directory for mirror records and default backing files
-     * @param run the directory for sockets and pid files; the same after a restart of the agent
+     * @param run the directory for sockets and pid files; it must stay the same across agent restarts
      */
     public QemuMirror(String appliance, Path data, Path run, StorageNetwork network, Exec exec) {
         this(appliance, data, run, network, exec, new Zfs(exec, List.of()), TICK);
@@ -115,7 +114,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return Tools.lacks(Map.of("modprobe", "kmod"), false, "nbd");
     }
 
-    /** The file or device that is the volume while it is primary here. */
+    /** The file or device that exposes the volume while it is primary here. */
     public Path disk(String group, String volume) {
         return side(group, volume).front.disk();
     }
@@ -177,8 +176,8 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     }
 
     /**
-     * Adds the backing's faults to the state. A running primary and a volume with unreplicated writes keep their state,
-     * because peers must still learn of them.
+     * Adds the backing's faults to the state. A running primary, or a volume with unreplicated writes, is not reported
+     * as FAILED, because peers must still learn of its role or its writes.
      */
     private MirrorState withBacking(MirrorState state, QemuVolume side, Volume volume, Call call) throws HostException {
         if (side.record().isEmpty()) {
@@ -206,7 +205,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         return side.protection.isChanged() ? BackingFindings.changed(side.needRecord(), described) : described;
     }
 
-    /** Starts any missing protection of the backing, even for a daemon of an earlier release, and reports changes. */
+    /**
+     * Starts any missing protection of the backing, even if an earlier release started the daemon. Also reports changes
+     * to the backing that bypassed the mirror.
+     */
     private void protectBacking(QemuVolume side) throws HostException {
         Optional<Volume> volume = side.record().map(MirrorRecord::volume);
         if (volume.isPresent()) {
@@ -368,8 +370,8 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     }
 
     /**
-     * Reports a missing FUSE export in QEMU. A pool always needs it, and other volumes do unless the kernel's NBD
-     * client serves them.
+     * Reports a missing prerequisite if QEMU lacks FUSE exports and the volume needs them. A ZFS pool always needs
+     * FUSE. Other volumes need it only if the kernel's NBD client cannot be used.
      */
     Optional<Lack> fuseLack(boolean pool) {
         return fuse.lack()

@@ -45,8 +45,8 @@ import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
 /**
- * One volume of the built-in mirror on this appliance: its record, its daemons, and the updates to the record that
- * follow from the daemons' actual state. Call everything except {@link #lock} itself with {@link #lock} held.
+ * One volume of the built-in mirror on this appliance: its record and its daemons. Keeps the record in step with the
+ * daemons' actual state. Unless noted otherwise, call the methods with {@link #lock} held.
  */
 final class QemuVolume {
     private static final Logger LOG = LoggerFactory.getLogger(QemuVolume.class);
@@ -198,7 +198,7 @@ final class QemuVolume {
     }
 
     /**
-     * A cheaper {@link #examine} for a healthy mirror. The daemon's events report job changes and its exit, so most
+     * A cheaper {@link #examine} for a healthy mirror. Job changes and the daemon's exit arrive as events, so most
      * probes check only the connection.
      */
     void look(Call call) throws HostException {
@@ -292,7 +292,10 @@ final class QemuVolume {
         }
     }
 
-    /** The disk of a volume that was cut off, until it has answered again. May be called on any thread. */
+    /**
+     * The disk whose failure caused the volume to be cut off; empty once the disk responds again. May be called on any
+     * thread.
+     */
     Optional<DiskProbe> failedDisk() {
         return failedDisk;
     }
@@ -302,10 +305,10 @@ final class QemuVolume {
     }
 
     /**
-     * Cuts the link to a stalled replica. It then times out like any other broken link, so the replica records the loss
-     * before a write is acknowledged without it.
+     * Cuts the link to a stalled replica. The link then times out like any other broken link, so the replica records
+     * the loss before a write is acknowledged without it.
      *
-     * @return whether writes go on waiting instead, by the policy BLOCK
+     * @return true if the link is not cut because the policy BLOCK keeps the writes waiting
      */
     private boolean handleStall(MirrorRecord now, Call call) throws HostException {
         if (link == null || now.target().isEmpty()) {
@@ -391,7 +394,7 @@ final class QemuVolume {
             if (!mirrors && connected) {
                 retries.onFailure(System.nanoTime());
             }
-            // Record this first, because the next acknowledged write is missing from the replica.
+            // Record SOLO before ending the link, because the replica will lack the next acknowledged write.
             save(now.in(Sync.SOLO, mirrors ? lastAlive(now) : now.since()));
             endLink(call);
         } else if (job == MirrorJobs.Mirroring.READY && block && !connected) {
@@ -402,8 +405,8 @@ final class QemuVolume {
     }
 
     /**
-     * Whether the replica has left data unanswered for longer than {@link Timings#SUSPICION}. The vote makes it safe to
-     * give up on a replica before the connection times out.
+     * Whether the replica has left data unanswered for longer than {@link Timings#SUSPICION}. The replica vote makes it
+     * safe to give up on a replica before the connection times out.
      */
     private boolean isUnanswered() {
         Duration silence = Optional.ofNullable(link)
@@ -502,7 +505,8 @@ final class QemuVolume {
     }
 
     /**
-     * The record of a primary whose daemons have exited. It has no more data than its replica unless it was standalone.
+     * The record of a primary whose daemons have exited. It can have writes that its replica lacks only if it was
+     * standalone or resyncing.
      */
     MirrorRecord ended(MirrorRecord primary) {
         boolean alone = primary.sync() == Sync.SOLO || primary.sync() == Sync.SYNCING;
@@ -529,8 +533,8 @@ final class QemuVolume {
     }
 
     /**
-     * The progress while SYNCING: that of the comparison or delta copy if one is running, and otherwise that of the
-     * full copy.
+     * The progress in state SYNCING. Reports the comparison or delta copy if either is running, and otherwise the full
+     * copy.
      */
     Optional<ResyncProgress> resyncProgress(Call call) throws HostException {
         return resync != null && resync.underWay() ? Optional.of(resync.progress()) : jobs.mirrorProgress(call);
@@ -561,7 +565,7 @@ final class QemuVolume {
         detail = text;
     }
 
-    /** Bytes that the other side may lack; 0 if that is not known. */
+    /** The number of bytes that the replica may lack; 0 if unknown. */
     long behind(Call call) throws HostException {
         Map<String, Long> bitmaps = core.bitmaps(call);
         Long orderly = bitmaps.get(ORDERLY);

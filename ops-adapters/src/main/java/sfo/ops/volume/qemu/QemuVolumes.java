@@ -86,7 +86,7 @@ final class QemuVolumes implements AutoCloseable {
         return sides.values().stream().filter(side -> side.group.equals(group));
     }
 
-    /** The other volumes of its group. */
+    /** The other volumes in the same group as {@code side}. */
     Stream<QemuVolume> others(QemuVolume side) {
         return of(side.group).filter(other -> other != side);
     }
@@ -170,7 +170,7 @@ final class QemuVolumes implements AutoCloseable {
     @Override
     public void close() {
         ticking.cancel(false);
-        watcher.shutdown(); // No interrupt, which could abort the write of a record.
+        watcher.shutdown(); // Do not interrupt the thread, because it may be writing a record.
         try {
             if (!watcher.awaitTermination(PROBE_TIMEOUT.toSeconds() + 1, TimeUnit.SECONDS)) {
                 LOG.warn("Mirror monitoring did not stop; a storage daemon may be hung");

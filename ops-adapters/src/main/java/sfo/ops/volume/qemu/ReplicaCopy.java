@@ -18,8 +18,9 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 
 /**
- * A writable point-in-time copy of a replica that goes on replicating. The replica's daemon saves each block before the
- * primary overwrites it, and a separate daemon stores what is written to the copy. Only changed blocks take space.
+ * A writable point-in-time copy of a replica. Replication continues while the copy exists. The replica's daemon saves
+ * each block before the primary overwrites it, and a separate daemon stores what is written to the copy. Only changed
+ * blocks take space.
  */
 public final class ReplicaCopy implements PointInTimeCopy {
     /**
@@ -37,7 +38,7 @@ public final class ReplicaCopy implements PointInTimeCopy {
     private final Role role;
 
     /**
-     * Describes a copy of the volume.
+     * Creates a handle for a copy of the volume, without taking the copy.
      *
      * @param scratch a dedicated directory for the changed blocks
      * @param run a dedicated directory for sockets and mount points
@@ -46,7 +47,9 @@ public final class ReplicaCopy implements PointInTimeCopy {
         this(mirror, group, volume, scratch, run, Role.SECONDARY);
     }
 
-    /** Describes a copy of a volume that is served here. Its file system is frozen while the copy is taken. */
+    /**
+     * Returns a handle for a copy of a volume that is served here. Its file system is frozen while the copy is taken.
+     */
     public static ReplicaCopy ofPrimary(QemuMirror mirror, String group, Volume volume, Path scratch, Path run) {
         return new ReplicaCopy(mirror, group, volume, scratch, run, Role.PRIMARY);
     }

@@ -15,14 +15,15 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
 /**
- * The space of a backing file on its file system. A reserved file keeps its blocks, also where the volume writes zeros.
+ * Reserves space for a backing file on the file system that holds it. A reserved file stays fully allocated, even where
+ * the volume writes zeros.
  *
- * @param marker exists while the whole file is reserved
+ * @param marker a file that exists while the whole backing file is reserved
  */
 record Reservation(Exec exec, Backing backing, Path marker) {
     /**
-     * The file systems on which space can be reserved. Others are copy-on-write, which defeats a reservation, or in
-     * memory.
+     * The file systems on which space can be reserved. Others are either memory-backed or copy-on-write, and
+     * copy-on-write defeats a reservation.
      */
     private static final Set<String> FILE_SYSTEMS = Set.of("ext4", "xfs");
 

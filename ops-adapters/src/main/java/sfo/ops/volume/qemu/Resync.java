@@ -17,20 +17,23 @@ import sfo.protocol.model.ResyncProgress;
 
 /**
  * Sends the replica only the data written since its session was interrupted, while clients keep writing. The file
- * system is frozen briefly for the last part. The bitmap, not the freeze, verifies that no write was missed; if that
- * cannot be verified, the whole volume is copied.
+ * system is frozen briefly for the last part. Correctness does not depend on the freeze: the dirty bitmap must confirm
+ * that no write was missed. If it does not, the whole volume is copied.
  */
 final class Resync {
     private static final Logger LOG = LoggerFactory.getLogger(Resync.class);
     /** The bitmap of what is still to be copied. Each round clears it, so it is of no use after a failure. */
     static final String DIFFERENT = "different";
 
-    /** A resync has no effective time limit: large disks take weeks, and a stalled link ends it. */
+    /**
+     * A practically infinite time limit, because large disks take weeks to resync. A stalled link still ends the
+     * resync.
+     */
     private static final Duration LIMIT = Duration.ofDays(3650);
 
     /**
-     * How often the final round is attempted. A pool cannot be frozen, so a write may arrive between that round and the
-     * mirror's start.
+     * The maximum number of attempts at the final round. A pool cannot be frozen, so a write may arrive between that
+     * round and the mirror's start.
      */
     private static final int LAST_ROUNDS = 10;
 
@@ -47,7 +50,8 @@ final class Resync {
 
     /**
      * @param begun the record at the start of the resync
-     * @param differences present if they must first be found, and added to {@link #DIFFERENT}
+     * @param differences present if the differing ranges must first be found by a comparison, and added to
+     *     {@link #DIFFERENT}
      */
     Resync(Exec exec, QemuVolume side, MirrorRecord begun, Optional<Differences> differences) {
         this.exec = exec;
@@ -83,7 +87,10 @@ final class Resync {
         }
     }
 
-    /** Ends the thread and leaves the job to the next agent. The daemon's monitor accepts only one connection. */
+    /**
+     * Ends the resync thread, but leaves QEMU's job running for the next agent. The thread must stop using the daemon's
+     * monitor, because the monitor accepts only one connection.
+     */
     void abandon() {
         stopped = true;
         abandoned = true;
@@ -172,7 +179,7 @@ final class Resync {
         side.core.drop(CoreDaemon.ROUND, call);
     }
 
-    /** @return false if the replicas cannot be compared */
+    /** Compares the replicas, and marks the differing ranges for copying. Returns false if they cannot be compared. */
     private boolean compare(Differences differences, Call call) throws HostException {
         long all = begun.volume().bytes();
         long[] found = {0};
@@ -246,8 +253,8 @@ final class Resync {
     }
 
     /**
-     * Runs the work with the volume locked, unless the resync is stopped first. The stopping thread holds the lock, and
-     * cleans up itself.
+     * Runs the work with the volume locked, unless the resync is stopped first. In that case, the thread that stops the
+     * resync holds the lock and does the cleanup.
      */
     private void locked(Work work) throws HostException {
         try {

@@ -62,7 +62,8 @@ final class Secondary {
         side.examine(call);
         before = side.needRecord();
         if (!equal && takes(side, before, claim)) {
-            // A delayed request from before the primary connected must not reset a replica that is in use.
+            // Return the current export. This may be a delayed request that was sent before the primary connected, and
+            // it must not reset a replica that is in use.
             String export = export(side, claim, before.session(), before.base());
             return new Target(volume.name(), mirror.address(), volume.port(), export);
         }
@@ -109,8 +110,8 @@ final class Secondary {
     }
 
     /**
-     * Closes the export. QEMU hangs if a primary's connection broke during the handshake, and is then killed. That
-     * loses nothing but the {@link OlderCopy} of a resync.
+     * Closes the export. Kills the daemon if it hangs, as QEMU does after a primary's connection broke during the
+     * handshake. Killing it loses only the {@link OlderCopy} of a running resync.
      */
     static void stopExport(QemuVolume side, Call call) throws HostException {
         if (side.coreDaemon.running()) {
@@ -137,7 +138,7 @@ final class Secondary {
                 && (ahead || record.sync() == Sync.SOLO || record.sync() == Sync.SYNCING);
     }
 
-    /** Saves a split-brain copy, and throws until it is complete. */
+    /** Starts saving a split-brain copy if necessary. Throws while the copy is incomplete, so the caller must retry. */
     private static void saveSplitBrainCopy(QemuMirror mirror, QemuVolume side, MirrorRecord before, Call call)
             throws HostException {
         SplitBrainCopy kept = side.kept();

@@ -47,7 +47,7 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
 
     /** Sets up a server or a connection with the keys. */
     public interface Use {
-        /** @param keys the name by which the daemon's commands refer to them */
+        /** @param keys the ID by which QMP commands refer to the keys */
         void with(String keys) throws HostException;
     }
 
@@ -75,7 +75,7 @@ public record DaemonKeys(Settings.Tls files, Path folder) {
         }
     }
 
-    /** When the first of the daemon's certificates expires. */
+    /** The earliest expiry time among the certificates that the daemon has loaded. */
     public Instant heldExpiry(String endpoint) throws HostException {
         try (InputStream in = Files.newInputStream(held(endpoint))) {
             return CertificateFactory.getInstance("X.509").generateCertificates(in).stream()

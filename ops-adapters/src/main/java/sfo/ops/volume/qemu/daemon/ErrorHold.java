@@ -14,11 +14,12 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Bundled;
 
 /**
- * Makes a primary's requests wait at the first error of its disk, so that the group is handed over before a client sees the
- * error (ADR 0012). The core daemon does that by itself, with {@code hold-errors.c}.
+ * Makes a primary's requests wait at the first error of its disk, so that the group is handed over before a client sees
+ * the error (ADR 0012). The core daemon does that by itself, with {@code hold-errors.c}.
  *
- * <p>The state is the name of one empty file, which either process renames: from armed to held at an error, and to passed
- * after {@link #LIMIT}. Without the file, errors pass too.
+ * <p>The agent and the daemon share the state through the name of one empty file, which either can rename. An error
+ * changes it from "armed" to "held". After {@link #LIMIT} it becomes "passed", and errors reach the clients. Errors
+ * also reach the clients if the file does not exist.
  */
 public final class ErrorHold {
     public static final Duration LIMIT = Duration.ofSeconds(30);
@@ -59,7 +60,7 @@ public final class ErrorHold {
                 String.valueOf(bytes));
     }
 
-    /** Sets whether the group would be handed over automatically. */
+    /** Sets whether to hold errors. Pass true if a disk error would cause an automatic handover of the group. */
     public synchronized void want(boolean hold) throws HostException {
         wanted = Optional.of(hold);
         if (!hold) {
@@ -68,8 +69,10 @@ public final class ErrorHold {
     }
 
     /**
+     * Arms, disarms or expires the hold.
+     *
      * @param replicated whether the replica has every write; otherwise there is no handover to wait for
-     * @param now by the monotonic clock
+     * @param now the monotonic time in nanoseconds
      */
     public synchronized void update(boolean replicated, long now) throws HostException {
         if (!replicated) {
@@ -105,7 +108,8 @@ public final class ErrorHold {
     }
 
     /**
-     * The state file's possible names, in the order of the renames, so that a concurrent reader cannot miss the file.
+     * The state file's possible names, in the order of the renames. Checking them in this order cannot miss a file that
+     * is renamed concurrently.
      */
     private List<Path> states() {
         return List.of(armed, held, passed);

@@ -21,8 +21,9 @@ import sfo.ops.api.HostException;
 import sfo.ops.volume.disk.BlockErrorLog;
 
 /**
- * Collects the requests that a core daemon's disk has failed. QEMU counts no errors for an NBD export, but logs or traces
- * those of a client that is another QEMU. The kernel logs those of its own NBD client, and of most disks.
+ * Collects the requests that failed on a core daemon's disk. QEMU has no error counter for an NBD export, so this reads
+ * two logs. The daemon's log has the failed requests of clients that are QEMU processes. The kernel's log has the
+ * failed requests of the kernel's NBD client and of most disks.
  */
 public final class FailedRequests {
     /** The trace events for error replies. It is a pattern because their names differ between versions of QEMU. */
@@ -92,7 +93,8 @@ public final class FailedRequests {
         }
         parse(readOutput());
         List<BlockErrorLog.Entry> logged = kernel.read();
-        // Ignore a device that was just attached or detached, because that also fails requests.
+        // Ignore a device that was just attached or detached, because attaching and detaching make requests fail even
+        // on a healthy disk.
         Optional<Path> steady = client.filter(device -> daemon.equals(connectedTo) && client.equals(lastClient));
         lastClient = client;
         connectedTo = daemon;
@@ -135,8 +137,8 @@ public final class FailedRequests {
     }
 
     /**
-     * Reads the daemon's new output. Empties a log that has errors, so that they neither fill the run directory nor
-     * count again for the next agent.
+     * Reads the daemon's new output. Truncates the log if it contains errors, so that it does not fill the run
+     * directory and the next agent does not count the errors again.
      */
     private String readOutput() throws HostException {
         try (FileChannel file = FileChannel.open(log, StandardOpenOption.READ, StandardOpenOption.WRITE)) {

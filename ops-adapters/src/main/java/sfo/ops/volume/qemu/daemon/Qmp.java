@@ -83,7 +83,7 @@ public final class Qmp implements AutoCloseable {
     }
 
     /**
-     * Sends one command and returns its {@code return}.
+     * Sends one command and returns the {@code return} field of the reply.
      *
      * @throws Refused with the daemon's error message
      */
@@ -169,7 +169,7 @@ public final class Qmp implements AutoCloseable {
         try {
             channel.close();
         } catch (IOException alreadyGone) {
-            // there is nothing left to close
+            // Ignore the error, because the connection is being discarded.
         }
     }
 }

@@ -32,13 +32,13 @@ import sfo.ops.exec.ReplacedCode;
 /**
  * One qemu-storage-daemon process. It runs in its own session, never as a child of the agent. It is found again through
  * its pid file or else by scanning all processes, and is identified by the pid file's path on its command line. Any
- * thread may query it; only one at a time starts or stops it.
+ * thread may query it; only one thread at a time may start or stop it.
  */
 public final class StorageDaemon {
     public static final String TOOL = "qemu-storage-daemon";
     private static final Logger LOG = LoggerFactory.getLogger(StorageDaemon.class);
     private static final Duration POLL = Duration.ofMillis(2);
-    /** Check for a failed start only after this time, by which a healthy daemon has answered. */
+    /** How long to wait before checking for a failed start. A healthy daemon answers within this time. */
     private static final Duration HEALTHY = Duration.ofMillis(500);
     /**
      * The time limit for a new daemon's first answer. During startup, two threads of QEMU 7.2 race to accept
@@ -48,8 +48,9 @@ public final class StorageDaemon {
     private static final Duration FIRST_ANSWER = Duration.ofSeconds(3);
 
     /**
-     * The daemons' executables and libraries, locked in memory, by device and inode. Under memory pressure the kernel
-     * would evict them, and could not read them back until a daemon had written out dirty pages.
+     * The daemons' executables and libraries, keyed by device and inode. They are locked in memory. Otherwise the
+     * kernel would evict them under memory pressure, and could not read them back until a daemon had written out dirty
+     * pages.
      */
     private static final Map<String, MappedByteBuffer> LOCKED_CODE = new ConcurrentHashMap<>();
 
@@ -89,7 +90,10 @@ public final class StorageDaemon {
         return identity.pid();
     }
 
-    /** Whether a package update has replaced its program or one of its libraries, and the new code starts. */
+    /**
+     * Whether a package update has replaced the daemon's executable or one of its libraries, and the updated executable
+     * can be run.
+     */
     public boolean hasWorkingUpdate(Call call) {
         if (pid().stream().allMatch(pid -> ReplacedCode.of(pid).isEmpty())) {
             return false;
@@ -220,7 +224,8 @@ public final class StorageDaemon {
                 String[] map = line.split(" +", 6); // addresses, rights, offset, device, inode, name
                 String file = map[3] + " " + map[4];
                 if (map[1].equals("r-xp") && !map[4].equals("0") && !LOCKED_CODE.containsKey(file)) {
-                    // Do not open it by name, because an upgrade may have replaced the file.
+                    // Open the file through map_files, because an upgrade may have replaced the file at its original
+                    // path.
                     LOCKED_CODE.put(
                             file, Native.lock(process.resolve("map_files").resolve(map[0])));
                 }
@@ -230,7 +235,7 @@ public final class StorageDaemon {
         }
     }
 
-    /** Whether its main loop responds in time. */
+    /** Whether the daemon's main loop responds in time. */
     public boolean answers(Call call) {
         try {
             execute(call, "query-jobs", Map.of());
@@ -241,7 +246,7 @@ public final class StorageDaemon {
         }
     }
 
-    /** Whether one of its threads is in an uninterruptible wait, as for a disk. */
+    /** Whether a thread of the daemon is in uninterruptible sleep, for example while it waits for a disk. */
     public boolean isBlockedInKernel() {
         OptionalLong pid = pid();
         return pid.isPresent() && ProcFs.hasBlockedThread(pid.getAsLong());

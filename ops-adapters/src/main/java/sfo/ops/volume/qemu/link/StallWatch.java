@@ -23,9 +23,10 @@ public final class StallWatch {
     private boolean stalled;
 
     /**
-     * Takes one sample and returns whether the replica is stalled. After an idle time, its disk may first spin up.
+     * Takes one sample and returns whether the replica is stalled. Allows extra time after an idle period, because the
+     * replica's disk may have to spin up.
      *
-     * @param socket identifies the connection; the handshake of a new one is not progress
+     * @param socket identifies the connection, so that a new connection's handshake does not count as progress
      * @param waiting whether a request is outstanding
      */
     public boolean sample(String socket, long bytes, boolean waiting, long now) {

@@ -22,7 +22,8 @@ public final class VoteHold {
     private final Path setting;
 
     /**
-     * A marker file that exists from the start of a link with a write hold until its release, even if the link breaks.
+     * A marker file that is created when a link starts with a write hold. It stays until the hold is released, even if
+     * the link breaks.
      */
     private final Path promise;
 
@@ -72,7 +73,10 @@ public final class VoteHold {
         }
     }
 
-    /** Records that the agent has blocked the link, so it need not time out. May be called without the lock. */
+    /**
+     * Records that the agent has blocked the link, so that the link counts as lost without waiting for a timeout. May
+     * be called without the lock.
+     */
     public void onCut() {
         cut = true;
     }
@@ -110,8 +114,8 @@ public final class VoteHold {
     }
 
     /**
-     * Waits until the writes are released. Call before the primary continues without its replica on purpose. Unlocks
-     * the volume while it waits.
+     * Waits until the writes are released. Call before deliberately letting the primary continue without its replica.
+     * Unlocks the volume while it waits.
      */
     public void awaitRelease() throws HostException {
         if (!isHeld()) {

@@ -38,7 +38,7 @@ public final class WriteHold {
      * Whether writes must still wait.
      *
      * @param lost whether a running mirror has no connection
-     * @param now by the monotonic clock
+     * @param now the monotonic time in nanoseconds
      */
     public boolean lasts(boolean lost, long now) {
         if (!lost) {
