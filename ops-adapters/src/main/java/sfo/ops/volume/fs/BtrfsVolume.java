@@ -28,7 +28,7 @@ public final class BtrfsVolume implements SnapshotVolume {
     /** The exit code of btrfs scrub cancel if no scrub is running. */
     private static final int NOT_RUNNING = 2;
 
-    /** A subvolume gets its received UUID only when it is complete. */
+    /** Matches a fully received subvolume. btrfs sets the received UUID only when the transfer is complete. */
     private static final Pattern RECEIVED = Pattern.compile("received_uuid [0-9a-f-]{36} .*path (.+)");
 
     private final Exec exec;

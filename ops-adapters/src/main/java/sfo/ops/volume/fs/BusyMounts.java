@@ -32,7 +32,11 @@ public final class BusyMounts {
 
     private BusyMounts() {}
 
-    /** @param servers the processes that are stopped before the volume is unmounted */
+    /**
+     * Returns a finding if something would prevent the volume from being unmounted.
+     *
+     * @param servers processes to ignore, because they are stopped before the unmount
+     */
     public static Optional<Reason> of(Volume volume, Path point, List<ProcessHandle> servers) throws HostException {
         ProcessHandle agent = ProcessHandle.current();
         Set<Long> own = Stream.concat(servers.stream(), Stream.of(agent))
@@ -61,7 +65,7 @@ public final class BusyMounts {
         return VolumeHolders.of(new Exec(), point, ignored, Call.within(LIMIT)).names();
     }
 
-    /** Kills the processes that use the file system which is mounted there, and returns their names. */
+    /** Kills the processes that use the file system mounted at {@code point}, and returns their names. */
     public static Set<String> kill(Path point) throws HostException {
         Set<String> killed = new TreeSet<>();
         for (Path process : VolumeHolders.of(new Exec(), point, BusyMounts::isVital, Call.within(LIMIT))
@@ -73,8 +77,8 @@ public final class BusyMounts {
     }
 
     /**
-     * Kills the processes and detaches the mounts and devices that keep the file system busy. Reports each name once as
-     * progress. The unmount reports any that remain.
+     * Kills the processes and detaches the mounts and devices that keep the file system busy. Reports each of them
+     * once, as a progress message. Any that remain are reported when the unmount fails.
      */
     static void evict(Exec exec, Path point, Call call) throws HostException {
         Call patience = call.atMost(LIMIT);
@@ -91,7 +95,8 @@ public final class BusyMounts {
                     ProcessHandle.of(pid(process)).ifPresent(ProcessHandle::destroyForcibly);
                 }
             }
-            // Mounts go last, because the users of a detached mount cannot be found.
+            // Detach mounts only after all processes have gone, because processes that use a detached mount can no
+            // longer be found.
             if (holders.processes().isEmpty()) {
                 List<String> names = holders.names();
                 if (!detach(exec, holders, call)) {
@@ -113,13 +118,15 @@ public final class BusyMounts {
             detached |= succeeds(exec, call, "losetup", "--detach", loop.toString());
         }
         for (MountTree.Entry mount : holders.mounts()) {
-            // Detaching an earlier mount may have removed this one, and its path would then name a different mount.
+            // Check that the mount still exists. Detaching an earlier mount may have removed it, and its path would
+            // then refer to a different mount.
             if (OpenFiles.read(mount.process().resolve("mountinfo"))
                     .lines()
                     .anyMatch(line -> line.startsWith(mount.id() + " "))) {
                 String namespace = "--namespace=" + mount.process().resolve("ns/mnt");
                 String point = mount.point().toString();
-                // Without the first command, detaching a recursive bind of /dev would also unmount the host's /dev/pts.
+                // Stop mount propagation first. Otherwise, detaching a recursive bind of /dev would also unmount the
+                // host's /dev/pts.
                 detached |= succeeds(exec, call, "mount", namespace, "-n", "-c", "--make-rslave", point)
                         && succeeds(exec, call, "umount", namespace, "-n", "-c", "-i", "--lazy", point);
             }

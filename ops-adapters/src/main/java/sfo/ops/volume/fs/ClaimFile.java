@@ -25,7 +25,7 @@ import sfo.protocol.model.Claim;
 
 /**
  * The claim on a mounted file system, stored as JSON in {@code .sfo/claim}. The file is written in place, because a
- * full volume must be able to fail over too. If even that needs free space (btrfs) and there is none, the claim is
+ * full volume must be able to fail over too. On a full btrfs volume even an in-place write fails, so the claim is then
  * stored in the name of a hard link to the file.
  */
 public final class ClaimFile {
@@ -60,7 +60,7 @@ public final class ClaimFile {
 
     private ClaimFile() {}
 
-    /** The highest claim that the volume has seen. */
+    /** Returns the highest claim that is stored on the volume. */
     public static Optional<Claim> read(Path point) throws HostException {
         Path file = point.resolve(FOLDER).resolve(FILE);
         try {
@@ -163,7 +163,10 @@ public final class ClaimFile {
         }
     }
 
-    /** Whether the file system has stopped after an error. XFS, and ext4 on some kernels, still show as mounted read-write. */
+    /**
+     * Whether the file system has stopped after an error. Tests by opening a file for writing, because XFS, and ext4 on
+     * some kernels, still show as mounted read-write.
+     */
     static boolean refusesWrites(Path point) {
         try {
             FileChannel.open(point.resolve(FOLDER).resolve(FILE), StandardOpenOption.WRITE)

@@ -11,15 +11,15 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.volume.fs.Mounts.Mount;
 
 /**
- * Limits a volume's unwritten data in the page cache, for which a journal commit or an unmount must wait. By default,
- * one writer may fill a fifth of the host's memory.
+ * Limits a volume's dirty data in the page cache, because a journal commit or an unmount must wait until that data is
+ * written. By default, one writer may fill a fifth of the host's memory.
  *
  * <p>The limit is a share of the host's dirty threshold, set on the device's "bdi"; see the kernel's
  * Documentation/ABI/testing/sysfs-class-bdi. Before Linux 6.2, it starts writeback early, but throttles writers only
  * near the host's threshold.
  *
- * <p>Nothing is stored. Our limit is recognised by its minimum share, and an administrator's limit is left alone. A
- * failure is only logged, because the volume works without a limit.
+ * <p>The agent keeps no record of its limits. It recognises them by the minimum share that it sets with each, and
+ * leaves an administrator's limit alone. A failure is only logged, because the volume works without a limit.
  */
 final class DirtyLimit {
     static final DirtyLimit HOST = new DirtyLimit(Path.of("/sys"), Path.of("/proc/vmstat"));
@@ -138,8 +138,8 @@ final class DirtyLimit {
     }
 
     /**
-     * A device's writeback settings in sysfs. They are changed in an order in which no intermediate state looks like an
-     * administrator's limit.
+     * A device's writeback settings in sysfs. The order of the writes matters: no intermediate state must look like a
+     * limit that an administrator has set.
      */
     private record Bdi(Path directory) {
         boolean hasStrictLimit() {
@@ -168,8 +168,8 @@ final class DirtyLimit {
         }
 
         /**
-         * The minimum share to set with this maximum. Without one, an idle device's share decays to zero, and a strict
-         * limit delays its next writes.
+         * The minimum share to set with this maximum. Without a minimum, an idle device's share decays to zero, and a
+         * strict limit delays its next writes.
          */
         private long minimumFor(long maximum) {
             return Math.min((maximum + 1) / 2, whole() / 100);

@@ -18,7 +18,7 @@ import sfo.protocol.model.Volume;
 
 /**
  * Moves the mountpoints of an existing pool below {@code /VOLUME}, because {@link PoolImport} mounts no dataset
- * elsewhere. The pool is imported below a private directory for this, where it cannot cover another volume.
+ * elsewhere. Meanwhile the pool is imported below a private directory, so that its mounts cannot hide another volume.
  */
 public final class ExistingPool {
     /** The user property that stores a dataset's previous mountpoint for the administrator. */
@@ -28,14 +28,14 @@ public final class ExistingPool {
     private final Path disk;
     private final Path altRoot;
 
-    /** @param altRoot the private directory, which is created and removed */
+    /** @param altRoot the private directory for the import; this class creates and removes it */
     public ExistingPool(Zfs zfs, Path disk, Path altRoot) {
         this.zfs = zfs;
         this.disk = disk;
         this.altRoot = altRoot;
     }
 
-    /** Returns a sentence for each dataset that has moved or will not be mounted. */
+    /** Moves the pool's mountpoints. Returns a message for each dataset that has moved or will not be mounted. */
     public List<String> prepare(String group, Volume volume, Claim claim, Call call) throws HostException {
         PoolLabel label = PoolLabel.read(zfs, disk, call)
                 .orElseThrow(() -> new HostException("zdb -l found no ZFS pool on " + disk));
@@ -109,7 +109,7 @@ public final class ExistingPool {
                         + " of the volume.");
             }
         }
-        // The root comes last, so that a retry after a crash computes the same paths.
+        // Move the root dataset last, so that a retry after a crash computes the same paths.
         if (!oldRoot.equals(newRoot.toString())) {
             setMountpoint(pool, oldRoot, newRoot, call);
         }

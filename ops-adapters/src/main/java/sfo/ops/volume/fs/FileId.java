@@ -12,9 +12,11 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * Identifies a file within its file system, whatever its name. It does not keep the file system busy.
+ * Identifies a file within its file system, whatever its name. Unlike an open descriptor, the ID does not keep the file
+ * system busy.
  *
- * @param handle from name_to_handle_at(2), which tells a reused inode number apart; empty where that is not supported
+ * @param handle the handle from name_to_handle_at(2), which distinguishes files that reuse an inode number; empty if
+ *     the file system does not support handles
  */
 public record FileId(long inode, String handle) {
     private static final int AT_FDCWD = -100;

@@ -33,7 +33,7 @@ public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
     private final Path run;
 
     /**
-     * @param disks the file or device of a primary volume, by its group
+     * @param disks maps a group and a primary volume to the volume's file or device
      * @param run a directory for temporary mount points
      */
     public FileSystemCheck(Exec exec, BiFunction<String, Volume, Path> disks, Path run) {
@@ -87,7 +87,7 @@ public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
                 yield exec.run(call, "e2fsck", "-f", "-y", disk);
             }
             case XFS -> repairXfs(resource, disk, unreplayed, call);
-            // The btrfs manual warns against an unattended --repair.
+            // Only check, because the btrfs manual warns against an unattended --repair.
             case BTRFS -> exec.run(call, "btrfs", "check", "--readonly", disk);
             case ZFS -> throw new IllegalArgumentException("ZFS has no offline check");
         };
@@ -99,7 +99,7 @@ public final class FileSystemCheck implements Adapter<CheckedFileSystem> {
         }
     }
 
-    /** Makes only the repairs that need no decision, and returns the checker's report if damage is left. */
+    /** Makes only the repairs that are safe without an operator, and returns the checker's report if damage is left. */
     public Optional<String> safeCheck(String group, Volume volume, Call call) throws HostException {
         String disk = disks.apply(group, volume).toString();
         Optional<String> unreplayed =

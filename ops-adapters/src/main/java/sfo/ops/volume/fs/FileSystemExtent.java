@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.OptionalLong;
 import sfo.ops.api.HostException;
 
-/** Reads from its superblock how much of a device a file system occupies. */
+/** Reads a file system's superblock to find out how much of the device the file system occupies. */
 public final class FileSystemExtent {
     private static final int EXT4 = 1024;
     private static final int EXT4_MAGIC = 0xEF53;

@@ -25,9 +25,12 @@ public final class FileSystemFreeze {
         this.disk = disk;
     }
 
-    /** Work that takes longer than a few seconds continues on the thawed file system. A pool is not frozen. */
+    /**
+     * Runs {@code work} while the file system is frozen. After a few seconds the file system is thawed, even if the
+     * work is still running. A ZFS pool is not frozen.
+     */
     public synchronized <T> T during(Call call, Suspension.Work<T> work) throws HostException {
-        // Any further mounts are bind mounts of the first.
+        // Freezing the first mount is enough, because any others are bind mounts of it.
         Optional<Mounts.Mount> mount = Mounts.of(disk.get()).stream().findFirst();
         if (mount.isEmpty()) {
             return work.run();

@@ -20,13 +20,13 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.MountedVolume;
 
-/** Mounts a primary volume and stores the claim on it. A volume that has seen a higher claim is never served. */
+/** Mounts a primary volume and stores the claim on it. Refuses a volume that already stores a higher claim. */
 public final class FileSystemMount implements Adapter<MountedVolume> {
     private final Exec exec;
     private final BiFunction<String, Volume, Path> disks;
     private final boolean copies;
 
-    /** @param disks the file, device or folder of a primary volume, by its group */
+    /** @param disks maps a group and a primary volume to the volume's file, device or directory */
     public FileSystemMount(Exec exec, BiFunction<String, Volume, Path> disks) {
         this(exec, disks, false);
     }
@@ -205,8 +205,8 @@ public final class FileSystemMount implements Adapter<MountedVolume> {
     }
 
     /**
-     * Whether the mount is of this disk. Directories can be compared by identity, because every subvolume and dataset
-     * has its own device number.
+     * Whether {@code disk} is the source of the mount. Directories can be compared by identity, because every subvolume
+     * and dataset has its own device number.
      */
     private static boolean isOf(Mounts.Mount mount, Path disk) throws HostException {
         try {

@@ -28,7 +28,8 @@ public final class FileSystems {
 
     /**
      * Runs mkfs, and retries after one known race: before it writes, mkfs.btrfs examines every mounted loop device, and
-     * fails if an unrelated one is detached at that moment. Only its message shows this cause.
+     * fails if an unrelated loop device is detached at that moment. This race can be recognized only by the error
+     * message.
      */
     public static void runMkfs(Exec exec, List<String> argv, Call call) throws HostException {
         for (int attempt = 1; ; attempt++) {
@@ -65,7 +66,10 @@ public final class FileSystems {
         make(exec, disk, type, point, false, call);
     }
 
-    /** @param zeroed whether the disk reads as zeros, so that ext4 need not write 1.6% of it in the background */
+    /**
+     * @param zeroed whether the disk reads as zeros, so that ext4 can skip zeroing its inode tables (1.6% of the disk)
+     *     in the background
+     */
     public static void make(Exec exec, Path disk, Volume.FileSystem type, Path point, boolean zeroed, Call call)
             throws HostException {
         // Remove any mount that an interrupted format has left.

@@ -10,8 +10,8 @@ import sfo.ops.exec.Exec;
 import sfo.protocol.model.Volume;
 
 /**
- * Has the kernel replay the log of a file system, by mounting it at {@code point}. The repair tools cannot be left to do
- * that: xfs_repair never replays, and e2fsck clears a damaged journal without asking, even with {@code -p}.
+ * Mounts a file system at {@code point} so that the kernel replays its log. The repair tools are not suitable for this:
+ * xfs_repair never replays the log, and e2fsck clears a damaged journal without asking, even with {@code -p}.
  */
 record LogReplay(Exec exec, Volume volume, String disk, Path point) {
     /**
@@ -54,8 +54,8 @@ record LogReplay(Exec exec, Volume volume, String disk, Path point) {
 
     private boolean mayBeDirty(Call call) throws HostException {
         return switch (volume.fileSystem()) {
-            // dumpe2fs prints the features before it fails on a damaged journal. It prints no features if the
-            // superblock is damaged.
+            // Ignore the exit code, because dumpe2fs prints the features before it fails on a damaged journal. If the
+            // superblock is damaged, it prints no features, and the log counts as dirty.
             case EXT4 ->
                 exec.run(call, "dumpe2fs", "-h", disk)
                         .out()

@@ -15,7 +15,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
-/** The loop devices over a file. */
+/** Finds, attaches and detaches the loop devices that are backed by a file. */
 public final class LoopDevices {
     private static final Logger LOG = LoggerFactory.getLogger(LoopDevices.class);
     private static final int FUSE_WRITE_KIBIBYTES = 1024;
@@ -30,7 +30,8 @@ public final class LoopDevices {
 
     /**
      * Limits the device's requests to the size of one FUSE write. FUSE splits the default request of 1,280 KiB in two,
-     * and the replica flushes each part. Call this before mounting, because it waits for the requests in flight.
+     * and the replica flushes each part. Call this before mounting, because changing the limit waits for the requests
+     * in flight.
      */
     static void fitRequestsToFuse(Path loop) {
         try {
@@ -63,7 +64,7 @@ public final class LoopDevices {
         return over(file, lastScan);
     }
 
-    /** The file below each attached device. */
+    /** Maps each attached loop device to its backing file. */
     private static Map<Path, String> scan() throws HostException {
         Map<Path, String> found = new LinkedHashMap<>();
         try (DirectoryStream<Path> loops = Files.newDirectoryStream(Path.of("/sys/block"), "loop*")) {
@@ -96,8 +97,8 @@ public final class LoopDevices {
     }
 
     /**
-     * Attaches a new loop device in place of any earlier one, whose cache may be stale. It never uses direct I/O, which
-     * loses writes over FUSE.
+     * Attaches a new loop device to the file. Detaches any earlier device first, because its cache may be stale. Does
+     * not enable direct I/O, which loses writes over FUSE.
      */
     static Path attach(Exec exec, Path file, Call call) throws HostException {
         detach(exec, file, call);

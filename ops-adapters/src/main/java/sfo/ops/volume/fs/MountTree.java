@@ -17,10 +17,12 @@ final class MountTree {
     private static final Path SELF = Path.of("/proc/self");
 
     /**
-     * @param id unique across namespaces
-     * @param device of the file system, as {@code major:minor}
-     * @param tags its propagation settings, such as {@code shared:1}
-     * @param process the directory in /proc of one process in its namespace
+     * One line of mountinfo.
+     *
+     * @param id the mount ID, which is unique across namespaces
+     * @param device the file system's device number, as {@code major:minor}
+     * @param tags the propagation settings, such as {@code shared:1}
+     * @param process the directory in /proc of one process in the mount's namespace
      */
     record Entry(
             int id,

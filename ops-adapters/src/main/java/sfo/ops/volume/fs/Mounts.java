@@ -50,8 +50,8 @@ public final class Mounts {
     }
 
     /**
-     * The mounts whose line contains the text. Other lines are not parsed, because each device takes further system
-     * calls.
+     * Returns the mounts whose mountinfo line contains {@code text}. Other lines are skipped before parsing, because
+     * resolving each mount's device costs extra system calls.
      */
     static List<Mount> listed(String text) throws HostException {
         List<Mount> mounts = new ArrayList<>();
@@ -117,12 +117,15 @@ public final class Mounts {
         }
     }
 
-    /** Mounts the file, device or directory. A loop device never uses direct I/O, which loses writes over FUSE. */
+    /**
+     * Mounts the file, device or directory. Does not enable direct I/O on a loop device, because that loses writes over
+     * FUSE.
+     */
     static void mount(Exec exec, Path disk, Volume.FileSystem type, Path point, Call call) throws HostException {
         mount(exec, disk, type, false, point, call);
     }
 
-    /** @param copy whether the original, which has the same UUID, may be mounted too */
+    /** @param copy whether the disk is a copy of a volume; the original has the same UUID and may be mounted too */
     static void mount(Exec exec, Path disk, Volume.FileSystem type, boolean copy, Path point, Call call)
             throws HostException {
         if (Files.isDirectory(disk)) {
@@ -143,7 +146,8 @@ public final class Mounts {
             throws HostException {
         String name = type.name().toLowerCase(Locale.ROOT);
         boolean file = Files.isRegularFile(disk);
-        // A file that has a loop device must not get a second one; mount reuses the first.
+        // Create a loop device only if the file has none, because it must never have two. Otherwise the mount command
+        // reuses the existing device.
         if (file && LoopDevices.over(real(disk)).isEmpty()) {
             try (LoopDevice loop = LoopDevice.over(disk)) {
                 LoopDevices.fitRequestsToFuse(loop.path());
@@ -169,8 +173,8 @@ public final class Mounts {
         List<Mount> there = stack(point);
         while (!there.isEmpty()) {
             Mount top = there.get(there.size() - 1);
-            // Fail a dead device's requests so that the unmount does not hang. If the mount is busy and will stay, let
-            // its writers keep waiting.
+            // If the NBD device is dead, fail its requests so that the unmount does not hang. Skip this for a busy
+            // mount: it will stay mounted, so its writers should keep waiting.
             if (NbdDevices.HOST.isDead(top.source()) && users(point).isEmpty()) {
                 NbdDevices.fail(Path.of(top.source()));
             }

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import sfo.ops.exec.ProcFs;
 
 /**
- * Tells whether a process uses one of some mounts. It compares mount IDs, because the same path can name another file
- * system in another process. It never calls stat, which fails or hangs on a broken file system.
+ * Tells whether a process uses any of the given mounts. It compares mount IDs, because the same path can name another
+ * file system in another process. It never calls stat, which fails or hangs on a broken file system.
  */
 final class OpenFiles {
     private static final int O_PATH_CLOEXEC = 0x280000;
@@ -39,7 +39,7 @@ final class OpenFiles {
     private final Set<String> devices;
     private final Set<Path> targets;
 
-    /** @param targets further files that count, as the links in /proc/PID/fd name them */
+    /** @param targets additional files to look for, named as in the links in /proc/PID/fd */
     OpenFiles(List<MountTree.Entry> mounts, Set<Path> targets) {
         this.ids = mounts.stream().map(MountTree.Entry::id).collect(Collectors.toSet());
         this.devices = mounts.stream().map(MountTree.Entry::device).collect(Collectors.toSet());

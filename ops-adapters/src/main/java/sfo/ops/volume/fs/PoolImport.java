@@ -24,8 +24,8 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ImportedPool;
 
 /**
- * Imports the ZFS pool whose only device is a primary volume, and stores the claim on it. A pool that has seen a higher
- * claim is never served. The claim is stored as a property, which is durable once set, because zfs-fuse can lose file
+ * Imports the ZFS pool whose only device is a primary volume, and stores the claim on it. Refuses a pool that already
+ * stores a higher claim. The claim is stored as a property, which is durable once set, because zfs-fuse can lose file
  * renames.
  */
 public final class PoolImport implements Adapter<ImportedPool> {
@@ -34,7 +34,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
     private final Zfs zfs;
     private final BiFunction<String, Volume, Path> disks;
 
-    /** @param disks the file of a primary volume, by its group */
+    /** @param disks maps a group and a primary volume to the volume's file */
     public PoolImport(Exec exec, BiFunction<String, Volume, Path> disks) {
         this(new Zfs(exec, List.of()), disks);
     }
@@ -252,7 +252,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
         CreatedDirectories.remove(point, before.get("folder"));
     }
 
-    /** The volume's pool, if it is imported. A stopped ZFS has no pools, but is an error if it has left a mount behind. */
+    /** The volume's pool, if it is imported. If ZFS is stopped, returns empty, or throws if a mount is left behind. */
     private Optional<Zfs.Pool> imported(ImportedPool resource, Call call) throws HostException {
         try {
             return ours(zfs.pools(call), guid(resource, call), resource);

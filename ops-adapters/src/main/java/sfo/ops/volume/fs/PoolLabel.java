@@ -18,11 +18,14 @@ public record PoolLabel(String name, String guid, boolean exported, boolean sing
 
     /** Reads the label; empty if the device has none, or is a spare or cache device. */
     public static Optional<PoolLabel> read(Zfs zfs, Path disk, Call call) throws HostException {
-        // The exit code for a missing label differs between versions.
+        // Ignore the exit code, because versions of zdb differ in what they return for a missing label.
         return parse(zfs.run(call, "zdb", "-l", disk.toString()).out());
     }
 
-    /** The first occurrence of each key belongs to the pool, or to the top-level device. */
+    /**
+     * Parses the output of zdb. Uses only the first occurrence of each key, which describes the pool or its top-level
+     * device.
+     */
     static Optional<PoolLabel> parse(String text) {
         Map<String, String> values = new HashMap<>();
         text.lines()

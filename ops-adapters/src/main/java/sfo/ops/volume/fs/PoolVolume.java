@@ -19,7 +19,7 @@ import sfo.protocol.model.Destination;
 
 /** A dataset of an imported ZFS pool with its descendants, or a whole pool with all its datasets. */
 public final class PoolVolume implements SnapshotVolume {
-    /** A scrub is polled, because zfs-fuse has no command that waits for one. */
+    /** How often a running scrub is polled. zfs-fuse has no command that waits for a scrub to finish. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     private final Exec exec;
@@ -36,7 +36,7 @@ public final class PoolVolume implements SnapshotVolume {
         this.pool = root.split("/", 2)[0];
     }
 
-    /** The ZFS of the destination's host. */
+    /** Returns a runner for ZFS commands on the destination's host. */
     private Zfs at(Destination to) {
         return to.host().isPresent() ? new Zfs(exec, SnapshotVolume.at(to)) : zfs;
     }
@@ -66,7 +66,8 @@ public final class PoolVolume implements SnapshotVolume {
 
     @Override
     public List<Child> children(Call call) throws HostException {
-        // A replicated dataset is served through a bind mount, so its own mount point may differ from the volume's.
+        // Ask ZFS for the dataset's mount point. It may differ from the volume's mount point, because a replicated
+        // dataset is served through a bind mount.
         String base = zfs.get("mountpoint", root, call) + "/";
         List<Mounts.Mount> mounts = Mounts.all();
         List<Child> children = new ArrayList<>();
@@ -139,7 +140,10 @@ public final class PoolVolume implements SnapshotVolume {
         return there.isThere(to.text(), call) ? of(to.text(), there.snapshots(to.text(), call)) : List.of();
     }
 
-    /** Sends no properties, because a copy with the same mountpoint would cover the volume at the next import. */
+    /**
+     * Sends the snapshot without dataset properties. A copy with the same mountpoint property would be mounted over the
+     * volume at the next import.
+     */
     @Override
     public void send(String name, Optional<String> since, Destination to, Call call) throws HostException {
         Zfs there = at(to);

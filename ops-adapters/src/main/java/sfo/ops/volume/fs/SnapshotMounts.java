@@ -26,8 +26,8 @@ public final class SnapshotMounts {
     public static final String LIVE = ".live";
 
     /**
-     * The name prefix, below the pool, of a clone that is mounted in place of a snapshot. zfs-fuse cannot mount
-     * snapshots.
+     * The name prefix of the clones that are mounted instead of snapshots, because zfs-fuse cannot mount a snapshot.
+     * The prefix follows the pool's name.
      */
     private static final String CLONE = "/sfo-mount-";
 
@@ -61,7 +61,10 @@ public final class SnapshotMounts {
         mount(directory, "bind," + READ_ONLY, point, call);
     }
 
-    /** Mounts a writable view of a volume, with its child datasets, in which the kernel follows no symbolic link. */
+    /**
+     * Mounts a writable view of a volume and its child datasets. The kernel does not follow symbolic links in this
+     * view.
+     */
     public void confine(Path volume, Path point, Call call) throws HostException {
         List<Path> parts = new ArrayList<>(List.of(volume));
         parts.addAll(childDatasets(volume).keySet());
@@ -114,7 +117,7 @@ public final class SnapshotMounts {
         exec.need(call, "mount", "-o", options, source.toString(), point.toString());
     }
 
-    /** Mounts a snapshot of the dataset at {@code volume}, and of those child datasets that have it. */
+    /** Mounts the named snapshot of a volume's dataset, and of each child dataset that has a snapshot of that name. */
     public void dataset(String dataset, Path volume, String name, Path point, Call call) throws HostException {
         String pool = dataset.split("/", 2)[0];
         String altRoot =
@@ -157,7 +160,10 @@ public final class SnapshotMounts {
         removeStaleClones(dataset, origin -> true, call);
     }
 
-    /** Destroys only the stale clones of matching snapshots, because another job may be about to mount the others. */
+    /**
+     * Destroys the unmounted clones of the snapshots that match {@code origins}. Other clones are left alone, because
+     * another job may be about to mount them.
+     */
     public void removeStaleClones(String dataset, Predicate<String> origins, Call call) throws HostException {
         for (String[] row : zfs.table(
                 3,
@@ -188,7 +194,7 @@ public final class SnapshotMounts {
             Mounts.unmount(exec, mount.point(), call);
         }
         try {
-            // This also detaches the copies of the mount in other namespaces.
+            // Deleting the mount point also detaches the copies of the mount in other namespaces.
             Files.deleteIfExists(point);
         } catch (IOException e) {
             throw new HostException("cannot remove " + point + ": " + e, e);
@@ -209,8 +215,8 @@ public final class SnapshotMounts {
                 .sorted(Comparator.reverseOrder())
                 .toList();
         for (Path point : points) {
-            // Skip the view of the live files. Only the agent uses it, and it shares its file system with the volume's
-            // other users.
+            // Do not kill the users of the live view. Only the agent uses that view, but it shares the volume's file
+            // system, so the volume's other users would be killed.
             if (!point.startsWith(point(real, LIVE))) {
                 BusyMounts.evict(exec, point, call);
             }

@@ -14,7 +14,10 @@ import sfo.ops.api.HostException;
 import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.exec.Exec;
 
-/** A btrfs subvolume with the subvolumes nested in it. A plain snapshot has only an empty directory in place of each. */
+/**
+ * A btrfs subvolume with the subvolumes nested in it. A plain snapshot has only an empty directory in place of each
+ * nested subvolume.
+ */
 public record SubvolumeTree(Exec exec, Path root) {
     /** The inode number of every subvolume's root, and of nothing else. */
     public static final Long ROOT = 256L;

@@ -17,11 +17,12 @@ import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.fs.MountTree.Entry;
 
 /**
- * What keeps a mounted volume from being released.
+ * The processes, mounts and devices that keep a mounted volume from being released.
  *
- * @param processes their directories in /proc
- * @param mounts further mounts of the volume or of an image on it, and mounts on its directories
- * @param loops the loop devices over its files
+ * @param processes the processes' directories in /proc
+ * @param mounts other mounts of the volume, mounts of an image file on the volume, and mounts on the volume's
+ *     directories
+ * @param loops the loop devices that are backed by files on the volume
  */
 record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops, List<Path> swapFiles) {
 
@@ -98,8 +99,8 @@ record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops,
     }
 
     /**
-     * The loop devices over the volume's files. Only a loop device with a matching path is queried, because one on
-     * another volume may hang.
+     * The loop devices over the volume's files. Only a loop device with a matching path is queried, because a query to
+     * a loop device on another volume may hang.
      */
     private static List<Path> loops(Exec exec, List<Entry> volume, Call call) throws HostException {
         List<Path> found = new ArrayList<>();

@@ -30,7 +30,7 @@ import sfo.ops.exec.Tools;
 public final class Zfs {
     /**
      * An imported pool. Its alternate root ({@code -R}) is the parent of the volume's mount point, so no dataset is
-     * mounted outside that.
+     * mounted outside that directory.
      */
     public record Pool(String name, String guid, String altRoot, String health) {}
 
@@ -55,7 +55,9 @@ public final class Zfs {
     private final Exec exec;
     private final List<String> within;
 
-    /** @param within a prefix for each command, with which tests enter their own daemon's namespace */
+    /**
+     * @param within a prefix for each command; for example, tests use it to enter the namespace of their own ZFS daemon
+     */
     public Zfs(Exec exec, List<String> within) {
         this.exec = exec;
         this.within = List.copyOf(within);
@@ -112,7 +114,7 @@ public final class Zfs {
     /**
      * The imported pools.
      *
-     * @throws HostException also if ZFS does not respond
+     * @throws HostException if ZFS fails or does not respond
      */
     public List<Pool> pools(Call call) throws HostException {
         List<Pool> pools = new ArrayList<>();
@@ -167,7 +169,7 @@ public final class Zfs {
         return argv;
     }
 
-    /** Rows of what a command prints with {@code -H}. */
+    /** Runs a command that has the {@code -H} option, and splits its output into rows of tab-separated fields. */
     public List<String[]> table(int columns, Call call, String... words) throws HostException {
         List<String[]> rows = new ArrayList<>();
         for (String line : need(call, words).lines().toList()) {
@@ -209,7 +211,8 @@ public final class Zfs {
      * used it last, which is safe because the caller owns the claim.
      */
     void importPool(Path disk, String guid, String name, Path altRoot, Call call) throws HostException {
-        // OpenZFS cannot open a file for a pool that was created on a block device.
+        // Use a loop device if the pool was created on a block device, because OpenZFS cannot open such a pool as a
+        // file.
         boolean needsDevice = Files.isRegularFile(disk)
                 && PoolLabel.read(this, disk, call).filter(PoolLabel::onDevice).isPresent();
         Path only = privateNode(needsDevice ? LoopDevices.attach(exec, disk, call) : disk, name, call);
@@ -286,7 +289,7 @@ public final class Zfs {
     }
 
     /**
-     * Whether the error reports a foreign host ID. Current OpenZFS words that differently from zfs-fuse and older
+     * Whether the error reports a foreign host ID. Current OpenZFS uses a different message from zfs-fuse and older
      * versions.
      */
     private static boolean isForeign(String words) {

@@ -25,7 +25,10 @@ public record ZfsFeatures(Zfs zfs) {
             obsolete_counts project_quota redacted_datasets redaction_bookmarks resilver_defer sha512 skein
             spacemap_histogram spacemap_v2 userobj_accounting zpool_checkpoint zstd_compress""".split("\\s+", -1));
 
-    /** Options for {@code zpool create}, which otherwise enables every feature of the creating host. */
+    /**
+     * Options that limit {@code zpool create} to a portable feature set. By default, it enables every feature that the
+     * creating host supports.
+     */
     public List<String> createOptions(Call call) throws HostException {
         return hasCompatibility(call) ? List.of("-o", "compatibility=openzfs-2.0-linux") : List.of();
     }
@@ -85,8 +88,8 @@ public record ZfsFeatures(Zfs zfs) {
         boolean chosen = false;
         for (String[] row : zfs.table(2, call, "zpool", "get", "-H", "-o", "property,value", "all", pool)) {
             if (row[0].equals("compatibility")) {
-                // An older feature set does not count as a choice, because it does not disable features that are
-                // already enabled.
+                // Keep warning if an older feature set was selected, because selecting it does not disable features
+                // that are already enabled.
                 chosen = !row[1].matches("off|-|legacy|.*openzfs-2\\.[01]\\b.*");
             } else if (row[0].startsWith(FEATURE) && !row[1].equals("disabled")) {
                 newer.add(row[0].substring(FEATURE.length()));
