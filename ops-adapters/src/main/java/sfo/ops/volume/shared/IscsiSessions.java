@@ -54,7 +54,7 @@ final class IscsiSessions {
         return Tools.lacks(Map.of(TOOL, "open-iscsi"), false, "iscsi_tcp");
     }
 
-    /** Logs in and waits for the disk to appear. Does nothing unless it is an iSCSI LUN. */
+    /** Logs in and waits for the disk to appear. Does nothing unless the disk is an iSCSI LUN. */
     synchronized void begin(Path disk, Call call) throws HostException {
         Matcher lun = LUN.matcher(String.valueOf(disk.getFileName()));
         if (!lun.matches()) {

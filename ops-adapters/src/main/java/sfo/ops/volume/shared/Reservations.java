@@ -19,23 +19,29 @@ import sfo.ops.exec.ToolOutput;
 import sfo.ops.exec.Tools;
 
 /**
- * SCSI-3 persistent reservations on shared disks. The disk itself rejects writes from every unregistered host, whatever
- * state that host assumes. A higher claim can therefore take over a disk without the cooperation of the appliance that
- * has the lower one.
+ * SCSI-3 persistent reservations on shared disks. The disk itself rejects writes from every unregistered host, even if
+ * that host believes it is still active. An appliance with a higher claim can therefore take over a disk without the
+ * previous owner's cooperation.
  */
 final class Reservations {
-    /** Write Exclusive, Registrants Only. Other hosts can still read, which their kernels and agents need. */
+    /**
+     * The reservation type Write Exclusive, Registrants Only. It lets other hosts read the disk, as their kernels and
+     * agents need to.
+     */
     private static final String TYPE = "--prout-type=5";
 
     private static final String TOOL = "sg_persist";
     /**
-     * The exit codes of sg3-utils for a disk without reservations. Codes above 50 are 50 plus an errno, here EINVAL and
-     * ENOTTY.
+     * The exit codes of sg3-utils for a disk that does not support reservations. Codes above 50 are 50 plus an errno,
+     * here EINVAL and ENOTTY.
      */
     private static final Set<Integer> NOT_OFFERED = Set.of(5, 9, 50 + 22, 50 + 25);
 
     private static final int CONFLICT = 24;
-    /** The exit code with which a disk reports an event once to each host, instead of running the command. */
+    /**
+     * The exit code for a SCSI unit attention: the disk reported an event instead of running the command. Each host
+     * gets this report once.
+     */
     private static final int UNIT_ATTENTION = 6;
 
     private static final int MAX_UNIT_ATTENTIONS = 5;
@@ -104,8 +110,8 @@ final class Reservations {
     /**
      * The registered keys, whose hosts may write to the reserved disk.
      *
-     * @param like any key of the volume on the disk
-     * @throws HostException also if a key belongs to something else
+     * @param like any key of this volume, used to recognize its other keys
+     * @throws HostException if the query fails, or a registered key does not belong to this volume
      */
     Set<ReservationKey> registered(Path device, ReservationKey like, Call call) throws HostException {
         String output = need(device, run(device, call, "--in", "--readonly", "--read-keys"));
@@ -163,7 +169,8 @@ final class Reservations {
      *
      * @param own the keys under which this host may have the disk mounted, including {@code key}; empty if it does not
      *     have the disk
-     * @throws HostException also if the disk has an equal or higher claim, or was taken from this host
+     * @throws HostException if a command fails, another host has registered an equal or higher claim, or the disk was
+     *     taken from this host
      */
     void take(Path device, ReservationKey key, List<ReservationKey> own, Call call) throws HostException {
         Set<ReservationKey> known = lower(device, key, own, call);
@@ -239,8 +246,8 @@ final class Reservations {
     }
 
     /**
-     * Releases the disk, but keeps it reserved until the next claim. A preempted host may still be running with a stale
-     * mount.
+     * Gives up this host's claim on the disk. The disk stays reserved under a placeholder key until the next claim,
+     * because a preempted host may still be running with a stale mount.
      */
     void release(Path device, ReservationKey key, Call call) throws HostException {
         if (holder(device, call).equals(Optional.of(key))) {
@@ -263,8 +270,8 @@ final class Reservations {
     }
 
     /**
-     * Replaces this host's registered key. Always sets APTPL, because the last registration decides whether all of them
-     * survive a power loss.
+     * Replaces this host's registered key. Always sets APTPL, because the last registration decides whether all
+     * registrations survive a power loss.
      */
     private Output registering(Path device, ReservationKey was, String is, Call call) throws HostException {
         return run(device, call, "--out", "--register", "--param-aptpl", "--param-rk=" + was, "--param-sark=" + is);

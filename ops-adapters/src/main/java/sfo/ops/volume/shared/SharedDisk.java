@@ -41,8 +41,8 @@ import sfo.protocol.plan.Resource.PrimaryVolume;
 
 /**
  * Volumes on a disk that all members share. Nothing is mirrored, so no member is ever out of date. This class records
- * who may mount the volume here, and under which claim. A disk with reservations accepts writes only from that
- * appliance; without reservations, the other members are first confirmed to be off.
+ * whether this appliance may mount the volume, and under which claim. A disk that supports reservations accepts writes
+ * only from the active appliance. With any other disk, the other members are confirmed to be off before a failover.
  */
 public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     private final Path data;
@@ -211,8 +211,8 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                 }
                 save(file, again);
             } else {
-                // Wait only for the volume's own disk. After a reboot the path may name another disk, which the host is
-                // free to use.
+                // Wait for the device to become free only if it is the volume's own disk. After a reboot the path may
+                // name another disk, which the host is free to use.
                 if (record.get().ofThisBoot() || wrongDisk(record.get(), call).isEmpty()) {
                     awaitFree(resource.volume(), call);
                 }
@@ -282,7 +282,10 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
         }
     }
 
-    /** Removes this host's keys, because a later volume on the disk starts its claims at 1. */
+    /**
+     * Removes this host's keys. They would otherwise block a later volume on this disk, whose claims start at
+     * generation 1.
+     */
     private void leave(RecordFile file, MirrorRecord record, Call call) {
         try {
             withSession(file, record.volume(), call, device -> {
@@ -301,7 +304,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
      * Describes the claim that has preempted this primary, if any.
      *
      * @param own the keys that this host may hold
-     * @throws HostException also if the disk has keys of something other than this volume
+     * @throws HostException if the query fails, or a registered key does not belong to this volume
      */
     private Optional<String> takenFrom(MirrorRecord record, List<ReservationKey> own, Call call) throws HostException {
         Path device = device(record.volume());
@@ -371,7 +374,8 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
             }
             MirrorRecord record = file.need();
             Path device = device(volume);
-            // A LUN has no device on a standby, which keeps no session.
+            // A missing device is a failure, except for an iSCSI LUN on a standby, because a standby keeps no session
+            // open.
             if (!Files.exists(device) && (isPrimary(record) || !volume.isLun())) {
                 new StandbyLock(exec, file).release(call);
                 return record.state(
@@ -524,7 +528,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
     @Override
     public void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) {}
 
-    /** Records the active appliance's confirmation. */
+    /** Records the disk identity that the active appliance has confirmed. */
     @Override
     public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
         RecordFile file = file(group, volume.name());

@@ -65,7 +65,8 @@ final class SharedDiskIdentity {
     }
 
     /**
-     * Explains why this is not the volume's disk. If it is, records the parts of its identity that are not known yet.
+     * Returns an explanation if the path leads to the wrong disk. For the right disk, records any parts of its identity
+     * that are not yet known, and returns empty.
      *
      * @param formatted whether the volume must have a file system by now
      */
@@ -90,7 +91,8 @@ final class SharedDiskIdentity {
                 file.write(actual);
             }
         } else if (!found.isBlank() || (formatted && !volume.hasPool())) {
-            // A pool is exempt because blkid can overlook one that has had only a few transactions.
+            // A disk that looks blank is accepted for a ZFS volume, because blkid can overlook a pool that has had only
+            // a few transactions.
             return Optional.of(wrongDisk(found.describe(), expectedType()));
         }
         return Optional.empty();

@@ -11,7 +11,10 @@ import sfo.ops.volume.guard.DeviceLock;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Volume;
 
-/** Keeps a shared disk busy on a standby, where even a read-only mount would replay the active appliance's journal. */
+/**
+ * Locks a shared disk on a standby, so that it cannot be mounted there. Even a read-only mount would replay the file
+ * system journal that the active appliance is using.
+ */
 final class StandbyLock {
     private final DeviceLock lock;
 
@@ -22,8 +25,8 @@ final class StandbyLock {
     /** Locks the disk. Call only for a disk that is identified as the volume's. Returns why it could not be locked. */
     Optional<String> acquire(Volume volume, Call call) {
         Path device = SharedDisk.device(volume);
-        // A LUN needs no lock, because a standby has no iSCSI session. Nor does a loop device: members that share one
-        // also share a kernel, which locks the device while it is mounted.
+        // A LUN needs no lock, because a standby has no iSCSI session. A loop device needs no lock either. Members that
+        // share a loop device run on the same kernel, which locks the device while it is mounted.
         boolean needed = !volume.isLun()
                 && !Files.isRegularFile(device)
                 && BlockStat.directory(device)

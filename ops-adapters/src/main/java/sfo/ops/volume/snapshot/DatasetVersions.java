@@ -12,8 +12,8 @@ import sfo.ops.exec.Streaming;
 import sfo.ops.volume.fs.Zfs;
 
 /**
- * The versions of a ZFS dataset. ZFS receives snapshots only in the order in which they were taken, so each version is
- * a step between two replication snapshots.
+ * The versions (auto-snap snapshots) of a ZFS dataset. ZFS receives snapshots only in the order in which they were
+ * taken, so each version is sent as an intermediate step between two replication snapshots.
  */
 final class DatasetVersions implements Versions {
     private static final String SHARED = "sfo:shared";
@@ -95,7 +95,9 @@ final class DatasetVersions implements Versions {
         zfs.needFree(call, "zfs", "destroy", "-d", at(version));
     }
 
-    /** Returns to the last replication snapshot, unless that would destroy a snapshot of another tool. */
+    /**
+     * Rolls the dataset back to the last replication snapshot, unless that would destroy a snapshot of another tool.
+     */
     @Override
     public void discardInterrupted(Call call) throws HostException {
         List<String> all = store.all(dataset, call);

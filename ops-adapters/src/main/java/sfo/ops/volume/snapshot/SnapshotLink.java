@@ -21,7 +21,7 @@ import sfo.protocol.model.Target;
 
 /**
  * The mutual TLS connection over which a primary sends one snapshot. The stream is sent in length-prefixed chunks. A
- * length of 0 marks it as complete, which the end of the connection alone would not prove.
+ * chunk of length 0 ends the stream, so that the receiver can tell a complete stream from a broken connection.
  */
 final class SnapshotLink implements AutoCloseable {
     /** The idle timeout. It is long, because the replica's disk may be slow to flush what it has received. */
@@ -32,15 +32,17 @@ final class SnapshotLink implements AutoCloseable {
     /** The prefix of an error message. No snapshot name starts with it. */
     private static final String REFUSED = "!";
 
-    /** Prefixes the last common snapshot, to make the replica delete its later ones and then reply. */
+    /**
+     * Prefixes the name of the last common snapshot. Tells the replica to delete all later snapshots and then reply.
+     */
     static final String BACK_TO = "<";
 
     /** Prefixes the name of a snapshot whose stream continues from the replica's resume token. */
     static final String REST_OF = ">";
 
     /**
-     * Prefixes the resume token, which precedes the replica's snapshot names. A peer without resume support reads it as
-     * an old snapshot.
+     * Prefixes the resume token, which precedes the replica's snapshot names. A peer without resume support takes the
+     * token for the name of an old snapshot.
      */
     static final String TOKEN = "~";
 
@@ -134,8 +136,8 @@ final class SnapshotLink implements AutoCloseable {
     }
 
     /**
-     * Pipes a complete stream into the command. If this throws, kill the command before it accepts the truncated
-     * stream.
+     * Pipes a complete stream into the command. If this throws, the caller must kill the command before it accepts the
+     * truncated stream.
      */
     void receive(Streaming into) throws IOException, HostException {
         command = into;

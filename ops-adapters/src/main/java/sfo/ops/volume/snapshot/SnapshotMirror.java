@@ -44,9 +44,9 @@ import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 
 /**
- * The mirror for volumes that live in each appliance's own btrfs or ZFS pool and are replicated by periodic snapshots.
- * A replica is always consistent and always slightly behind. Only a switchover, which sends a final snapshot, leaves
- * both copies identical.
+ * The mirror for volumes that are stored in each appliance's own btrfs or ZFS pool and are replicated by periodic
+ * snapshots. A replica is always consistent and always slightly behind. Only a switchover, which sends a final
+ * snapshot, leaves both copies identical.
  */
 public final class SnapshotMirror implements Mirror, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotMirror.class);
@@ -238,8 +238,9 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         synchronized (side) {
             Optional<MirrorRecord> record = side.file.record();
             SnapshotStore here = of(group, volume);
-            // This may be the retry of a creation that another member refused. The retry may name another backing, or
-            // foreign storage may have appeared at the same backing.
+            // A record in state NEW may be left from a creation that another member refused, so check the backing
+            // again. This retry may name a different backing, or foreign storage may have appeared at the original
+            // location.
             Optional<MirrorRecord> refused = record.filter(SnapshotReplica::isNew);
             Optional<Volume> elsewhere = refused.map(MirrorRecord::volume)
                     .filter(was -> !was.common().equals(volume.common()));

@@ -88,8 +88,8 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
     }
 
     /**
-     * Reopens a primary. Throws if its data is missing, instead of falling back to the last snapshot. The exception is
-     * a newly promoted replica, whose writable copy an interrupted rollback may have removed.
+     * Reopens a primary. Throws if its data is missing, instead of falling back to the last snapshot. Only a newly
+     * promoted replica may fall back, because an interrupted rollback may have removed its writable copy.
      */
     private static void goOn(SnapshotStore volume, MirrorRecord record, Call call) throws HostException {
         boolean undone =

@@ -43,7 +43,7 @@ final class SnapshotReceiver implements AutoCloseable {
     private volatile long heardAt = System.nanoTime();
     private volatile String trouble = "";
 
-    /** @throws HostException if its address or port cannot be listened on */
+    /** @throws HostException if the receiver cannot listen on the target's address and port */
     SnapshotReceiver(Target target, SnapshotStore volume, Supplier<SSLContext> keys, Arrival arrival)
             throws HostException {
         this.target = target;
@@ -162,7 +162,7 @@ final class SnapshotReceiver implements AutoCloseable {
         return Call.within(COMMAND);
     }
 
-    /** Whether the primary is connected, or was within {@code patience}. */
+    /** Whether the primary is connected now, or was last heard from less than {@code patience} ago. */
     boolean hears(Duration patience) {
         return link != null || System.nanoTime() - heardAt < patience.toNanos();
     }

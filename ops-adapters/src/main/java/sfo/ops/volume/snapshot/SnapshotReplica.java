@@ -16,8 +16,8 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.OtherCopies;
 
 /**
- * One snapshot-replicated volume on this appliance: its record and its sender or receiver. Its timestamps give the time
- * up to which the replica has all writes, whether the replica is the peer or this appliance. Call all methods with this
+ * One snapshot-replicated volume on this appliance: its record and its sender or receiver. On both the primary and the
+ * replica, the record's timestamps give the time up to which the replica has all writes. Call all methods with this
  * object's monitor held.
  */
 final class SnapshotReplica {
@@ -124,7 +124,8 @@ final class SnapshotReplica {
         boolean takesLong = isPrimary(record)
                 && record.sync() == Sync.REPLICATING
                 && file.lastAlive(record).plus(patience).isBefore(RecordStamps.now());
-        // SYNCING makes a handover wait for a long transfer before it stops any resource.
+        // Report SYNCING during a long transfer, so that a handover waits for the transfer before it stops any
+        // resource.
         Sync sync = takesLong ? Sync.SYNCING : record.sync();
         return upTo(record)
                 .state(record.role(), sync, unsent, join(detail, aside))

@@ -131,7 +131,10 @@ final class SnapshotSender {
         }
     }
 
-    /** To be called each second. */
+    /**
+     * Closes the link if it has been idle for too long, or if the final snapshot's deadline has passed. Call once a
+     * second.
+     */
     void closeIfSilent() {
         SnapshotLink now = link;
         if (now != null) {

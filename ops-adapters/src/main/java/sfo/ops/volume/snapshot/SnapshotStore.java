@@ -21,14 +21,17 @@ import sfo.protocol.model.Reason;
 
 /**
  * The local storage of a volume that is replicated by snapshots. It is writable only while this appliance is, or last
- * was, the primary. A snapshot's name ends with {@code .unfinished} until both appliances have all of it, and is then
- * the same on both. Later snapshots have higher numbers.
+ * was, the primary. A snapshot's name ends with {@code .unfinished} until both appliances have the complete snapshot.
+ * After that, it has the same name on both. Later snapshots have higher numbers.
  */
 abstract class SnapshotStore {
     static final String UNFINISHED = SubvolumeTree.UNFINISHED;
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotStore.class);
-    /** The number of snapshots to keep, so that a common one remains if the peer lacks the newest. */
+    /**
+     * The number of snapshots to keep, so that the appliances still have a snapshot in common if the peer lacks the
+     * newest.
+     */
     private static final int KEPT = 3;
 
     private static final Pattern NAME = Pattern.compile("(\\d{8})-[0-9a-f]+");
@@ -97,7 +100,8 @@ abstract class SnapshotStore {
     abstract boolean isSeen() throws HostException;
 
     /**
-     * Opens the writable copy. If there is none, creates it from the last snapshot, or empty if there is no snapshot.
+     * Opens the writable copy. If there is none, creates it from the last snapshot, or creates an empty copy if there
+     * is no snapshot.
      */
     abstract void open(Call call) throws HostException;
 
@@ -115,9 +119,9 @@ abstract class SnapshotStore {
 
     /**
      * Removes the writable copy so that this side can become a replica. If it has changed since the last snapshot, it
-     * is saved as a read-only split-brain copy. Repeating the call completes an interrupted one.
+     * is saved as a read-only split-brain copy. If the call is interrupted, repeat it to finish the work.
      *
-     * @param as the unique suffix of that copy's name
+     * @param as a unique suffix for the split-brain copy's name
      */
     abstract void leave(String as, Call call) throws HostException;
 
@@ -168,7 +172,7 @@ abstract class SnapshotStore {
     /**
      * The remainder of an interrupted stream.
      *
-     * @param taken no later than the snapshot's real creation time
+     * @param taken when the snapshot was taken; may be earlier than the real time, but never later
      */
     record Rest(String name, Instant taken, Streaming stream) {}
 
@@ -202,7 +206,10 @@ abstract class SnapshotStore {
         return name;
     }
 
-    /** @param name validated, because it may come from the peer */
+    /**
+     * Returns the name that the snapshot has while it is unfinished. Validates {@code name}, because it may come from
+     * the peer.
+     */
     static String unfinished(String name) throws HostException {
         if (!NAME.matcher(name).matches()) {
             throw new HostException(
@@ -227,8 +234,8 @@ abstract class SnapshotStore {
     }
 
     /**
-     * On a replica: deletes the snapshots after this one, which the primary lacks. The primary then sends its own
-     * changes.
+     * On a replica: deletes all snapshots later than {@code name}, because the primary does not have them. The primary
+     * then sends its own changes.
      */
     void backTo(String name, Call call) throws HostException {
         List<String> all = snapshots(call);
@@ -252,7 +259,7 @@ abstract class SnapshotStore {
         }
     }
 
-    /** Deletes all but the newest snapshots. One that is in use stays until the next call. */
+    /** Deletes all but the newest snapshots. A snapshot that is in use stays until the next call. */
     void removeOld(Call call) {
         try {
             List<String> all = snapshots(call);
