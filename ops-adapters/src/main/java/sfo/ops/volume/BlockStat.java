@@ -13,11 +13,14 @@ import java.util.stream.Stream;
  * @param sectors 512-byte sectors that were read or written
  */
 public record BlockStat(long completed, long sectors, long inFlight) {
-    /** The sysfs directory of a device, or of the device that holds a file. Empty if there is no such single device. */
+    /**
+     * The sysfs directory of a device, or of the device that holds a file. Empty if the path is not backed by a single
+     * block device.
+     */
     public static Optional<Path> directory(Path path) {
         try {
             long device = (long) Files.getAttribute(path, Files.isRegularFile(path) ? "unix:dev" : "unix:rdev");
-            // The encoding of makedev(3).
+            // Split the device number into major and minor, as encoded by makedev(3).
             long major = ((device >> 8) & 0xfff) | ((device >> 32) & 0xfffff000L);
             long minor = (device & 0xff) | ((device >> 12) & 0xffffff00L);
             return Optional.of(Path.of("/sys/dev/block", major + ":" + minor)).filter(Files::isDirectory);

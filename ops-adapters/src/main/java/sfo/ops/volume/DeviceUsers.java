@@ -16,7 +16,7 @@ import sfo.ops.volume.fs.Mounts;
 public final class DeviceUsers {
     private DeviceUsers() {}
 
-    /** A description of the first use, with its remedy. */
+    /** Describes the first use of the device that is found, and how to end it. Empty if the device is unused. */
     public static Optional<String> of(Path device) throws HostException {
         try {
             Path real = device.toRealPath();
@@ -39,7 +39,8 @@ public final class DeviceUsers {
     }
 
     /**
-     * Finds a process that has the device open. Virtual machines and iSCSI targets do not open their disks exclusively.
+     * Finds a process that has the device open. This catches virtual machines and iSCSI targets, which do not open
+     * their disks exclusively.
      */
     private static Optional<String> process(Path real) throws IOException {
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {

@@ -32,7 +32,7 @@ public record DiskContent(String type, String uuid, String label) {
         }
         argv.add(device.toString());
         Exec.Output output = exec.run(call, argv, "");
-        // blkid uses the same exit code when it cannot open the device.
+        // Check stderr too, because blkid also exits with NOTHING_FOUND when it cannot open the device.
         if (output.exit() == NOTHING_FOUND && output.err().isBlank()) {
             return new DiskContent("", "", "");
         }

@@ -38,7 +38,7 @@ public final class DiskProbe {
         return path;
     }
 
-    /** The fault of this disk; {@code problem} completes "disk X of volume Y". */
+    /** Creates a fault for this disk. Its message is "disk X of volume Y", followed by {@code problem}. */
     public Fault fault(Volume volume, String problem, boolean hangs) {
         return new Fault(
                 Fault.Kind.DISK, volume.name(), hangs, "disk " + path + " of volume " + volume.name() + " " + problem);
@@ -143,7 +143,7 @@ public final class DiskProbe {
         return line.substring(line.lastIndexOf(": ") + 1).strip();
     }
 
-    /** Whether the device has completed a request since the last call. The first call assumes that it has. */
+    /** Whether the device has completed a request since the last call. The first call returns true. */
     public synchronized boolean hasProgressed() {
         long before = completed;
         completed = BlockStat.directory(path)

@@ -130,7 +130,7 @@ public final class ExistingDisk {
             return;
         }
         String table = path + " has a " + tags.get("PTTYPE") + " partition table";
-        // partx fails if the table is empty.
+        // Ignore the exit code, because partx fails if the partition table is empty.
         List<String> numbers = exec.run(call, "partx", "--raw", "--noheadings", "--output", "NR", "-", path.toString())
                 .out()
                 .lines()
@@ -201,7 +201,8 @@ public final class ExistingDisk {
             throw new HostException(pool + " was not exported, so another host may be using it; if none is, import the"
                     + " pool, then run: zpool export " + label.name());
         }
-        // Judge by the pool's name. Reading its claim would need an import, which writes to the pool.
+        // Use the pool's name to tell whether it may belong to another group. Reading the claim stored in the pool
+        // would need an import, which writes to the pool.
         if (label.name().contains(".") && !label.name().startsWith(group + ".")) {
             throw new HostException(pool + " may belong to another group, because its name has the form GROUP.VOLUME."
                     + " If no group uses it, import it under a name without a dot, run zfs inherit sfo:claim on it, and"

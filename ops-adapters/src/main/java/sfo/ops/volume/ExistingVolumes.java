@@ -30,7 +30,7 @@ public interface ExistingVolumes {
     /**
      * Moves the mountpoints of a pool below the volume's mount point. The volume must be primary.
      *
-     * @return a sentence for each dataset that has moved or will not be mounted
+     * @return a message for each dataset that has moved or will not be mounted
      */
     List<String> preparePool(String group, Volume volume, Claim claim, Call call) throws HostException;
 

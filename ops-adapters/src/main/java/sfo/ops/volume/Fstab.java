@@ -12,7 +12,7 @@ import sfo.ops.api.HostException;
 
 /** Finds the entry that would mount a device at boot. The device need not be known to udev. Source: fstab(5). */
 record Fstab(Path file) {
-    /** The name of each tag in fstab, and in the output of {@code blkid --probe}. */
+    /** Maps each tag's name in fstab to its name in the output of {@code blkid --probe}. */
     private static final Map<String, String> TAGS =
             Map.of("UUID", "UUID", "LABEL", "LABEL", "PARTUUID", "PART_ENTRY_UUID", "PARTLABEL", "PART_ENTRY_NAME");
 
@@ -51,7 +51,7 @@ record Fstab(Path file) {
             return "zfs_member".equals(tags.get("TYPE")) && source.split("/", 2)[0].equals(tags.get("LABEL"));
         }
         String[] tag = source.split("=", 2);
-        // blkid puts a backslash before spaces and other special characters.
+        // Remove the backslashes that blkid puts before spaces and other special characters.
         return tag.length == 2
                 && TAGS.containsKey(tag[0])
                 && tags.getOrDefault(TAGS.get(tag[0]), "")

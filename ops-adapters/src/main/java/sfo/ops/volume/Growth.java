@@ -13,12 +13,12 @@ import sfo.protocol.model.Volume;
  * the growth. Methods block and are idempotent, and {@code volume} has the new size.
  */
 public interface Growth {
-    /** For hosts whose volumes have no fixed size. */
+    /** An implementation that grows nothing, for hosts whose volumes have no fixed size. */
     Growth UNSIZED = new Growth() {};
 
     /** The requests that the primary sends to the replica's appliance. */
     interface Replica {
-        /** Throws unless that appliance has stored the new size. */
+        /** Throws unless the replica's appliance has stored the new size. */
         void confirm() throws HostException;
 
         /** See {@link Growth#reopen}. */

@@ -36,7 +36,8 @@ public interface Mirror extends VolumeLifecycle, PrimaryRole, ReplicaRole, Write
     /**
      * The volume as a failover would find it.
      *
-     * @param unguarded why a shared disk cannot block other hosts' writes; empty if it can, or is not shared
+     * @param unguarded why a shared disk cannot block other hosts' writes; empty if it can block them, or if the volume
+     *     is not on a shared disk
      */
     record Found(MirrorState state, Optional<String> unguarded) {}
 
@@ -69,12 +70,14 @@ public interface Mirror extends VolumeLifecycle, PrimaryRole, ReplicaRole, Write
             throw new HostException("the tunnel's key cannot be sent to the secondary");
         }
 
-        /** Like {@link #begins}, and makes the secondary give up the primary's DRBD node ID. */
+        /**
+         * Like {@link #begins}, and makes the secondary change its DRBD node ID, which is the same as the primary's.
+         */
         default void yieldNodeId(int id) throws HostException {
             throw new HostException("the node ID cannot be sent to the secondary");
         }
 
-        /** The replica's {@link Mirror#sums}. Without them, the whole volume is copied. */
+        /** Fetches the replica's {@link Mirror#sums}. If they are unavailable, the whole volume is copied. */
         default List<Long> sums(long first, int count) throws HostException {
             throw new HostException("the replica does not provide checksums of its disk");
         }
@@ -86,7 +89,10 @@ public interface Mirror extends VolumeLifecycle, PrimaryRole, ReplicaRole, Write
     /** Calls {@code listener} with the group and volume, on any thread, whenever a volume's state may have changed. */
     void watch(BiConsumer<String, String> listener);
 
-    /** The call, {@linkplain Call#whileProgressing extended while} this appliance reads or writes the volume. */
+    /**
+     * Returns the call with a deadline that is {@linkplain Call#whileProgressing extended} for as long as this
+     * appliance reads or writes the volume.
+     */
     default Call whileProgressing(String group, Volume volume, Call call) {
         return call;
     }

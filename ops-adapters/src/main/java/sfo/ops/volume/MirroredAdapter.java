@@ -18,7 +18,7 @@ import sfo.protocol.plan.Resource.MirroredVolume;
 /**
  * Starts mirroring a primary volume to a target with identical content, during a switchover.
  *
- * @param now the target that a volume is currently replicated to, if any
+ * @param now looks up the target that a volume is currently replicated to, if any
  * @param byItself whether the kernel connects primary and replica asynchronously and keeps them connected, so that the
  *     former primary becomes the replica
  */

@@ -5,12 +5,15 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Volume;
 
-/** A writable point-in-time copy of a replica that goes on replicating. Only changed blocks take space. */
+/**
+ * A writable point-in-time copy of a replica. Replication continues while the copy exists. Only changed blocks take
+ * space.
+ */
 public interface PointInTimeCopy {
     @FunctionalInterface
     interface Factory {
         /**
-         * Describes a copy of the volume.
+         * Returns a handle for a copy of the volume, without taking the copy.
          *
          * @param scratch a dedicated directory for the changed blocks
          * @param run a dedicated directory for sockets and mount points

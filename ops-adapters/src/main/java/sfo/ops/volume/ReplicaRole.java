@@ -12,8 +12,8 @@ public interface ReplicaRole {
      * Opens an export for the primary that owns {@code claim}, and closes any other. The replica stays usable until
      * {@link #targetBegins}.
      *
-     * <p>Refused while the volume is primary here, for a claim below the recorded one, and until any diverged writes
-     * have been saved as a split-brain copy.
+     * <p>Throws if the volume is primary here, if the claim is lower than the recorded claim, or if the replica has
+     * diverged writes that are not yet saved as a split-brain copy.
      *
      * @param equal whether both replicas are known to be identical
      */
@@ -26,8 +26,8 @@ public interface ReplicaRole {
     void targetBegins(String group, Volume volume, Claim claim, Target target, Call call) throws HostException;
 
     /**
-     * Records REPLICATING when the primary reports that the resync is complete. Refused for another claim or
-     * {@link MirrorState#link}, because a new resync may have begun since that report.
+     * Records REPLICATING when the primary reports that the resync is complete. Throws if the claim or
+     * {@link MirrorState#link} is not the current one, because a new resync may have begun since that report.
      */
     void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException;
 

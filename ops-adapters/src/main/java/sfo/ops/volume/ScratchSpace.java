@@ -4,7 +4,10 @@ import java.io.File;
 import java.nio.file.Path;
 import sfo.ops.volume.fs.CreatedDirectories;
 
-/** A directory that receives saved blocks, and may share its file system with the journal and with replicas. */
+/**
+ * A directory that stores the old contents of overwritten blocks. It may share its file system with the journal and
+ * with replicas, so a margin of space must stay free.
+ */
 public record ScratchSpace(Path directory) {
     /** Whether there is enough free space to start saving blocks. */
     public boolean isAmple() {

@@ -18,8 +18,8 @@ import sfo.protocol.model.Volume;
 
 /**
  * Snapshots taken by the mirror, for file systems that have none. Each is a mountable file {@code GROUP.VOLUME@NAME} on
- * the appliance that took it. It is a clone if the file system of the backing file supports clones. Otherwise it is a
- * sparse copy of the volume as of the start of the copy, made while clients keep writing.
+ * the appliance that took it. The file is a reflink clone if the file system that holds the backing file supports that.
+ * Otherwise it is a sparse copy of the volume as of the start of the copy, made while clients keep writing.
  */
 public record SnapshotImages(String group, Volume volume, Path folder, Source source) implements Snapshots {
     /** Makes a point-in-time copy of a served volume, in an engine-specific way. */

@@ -95,7 +95,7 @@ public final class SplitBrainCopy {
         return found;
     }
 
-    /** Adds the volume's finished copies in that directory to the state. */
+    /** Returns the state with the volume's finished copies in {@code folder} added. */
     public static MirrorState listed(MirrorState state, Path folder) throws HostException {
         List<String> copies =
                 in(folder, state.volume()).stream().map(Path::toString).toList();
@@ -115,7 +115,11 @@ public final class SplitBrainCopy {
         return of.equals(record);
     }
 
-    /** @throws HostException with the progress or the error, unless the copy is complete and durable */
+    /**
+     * Waits briefly for the copy to finish.
+     *
+     * @throws HostException if the copy is not yet complete and durable; the message gives the progress or the error
+     */
     public void need(Call call) throws HostException {
         try {
             thread.join(Math.min(PATIENCE.toMillis(), call.left().toMillis() + 1));
@@ -200,7 +204,10 @@ public final class SplitBrainCopy {
         }
     }
 
-    /** Estimates the copy's size from the pieces that have data, because a reserved file is allocated in full. */
+    /**
+     * Estimates the copy's size from the pieces that have data. The allocated size alone would be too high for a
+     * backing file whose space was reserved in advance.
+     */
     private long allocated(Exec exec, Call call) throws HostException, IOException {
         long pieces = 0;
         for (long at = Native.nextData(backing.path(), 0); at < backing.volume().bytes(); pieces++) {

@@ -28,7 +28,10 @@ public interface VolumeHealth {
     /** The disk or daemon that has failed, if any. */
     Optional<Fault> diagnose(Symptom symptom, Call call) throws HostException;
 
-    /** Whether writes are waiting on purpose, for the replica or for the vote. */
+    /**
+     * Whether writes are waiting on purpose, for the replica or for the voters' permission to continue without the
+     * replica.
+     */
     default boolean waitsForReplica() {
         return false;
     }
@@ -54,7 +57,7 @@ public interface VolumeHealth {
         return false;
     }
 
-    /** For a volume that is served directly from a block device. */
+    /** Returns the health check for a volume that is served directly from a block device. */
     static VolumeHealth ofDevice(Exec exec, Volume volume, Path device) {
         DiskProbe disk = new DiskProbe(exec, device);
         return (symptom, call) -> symptom == Symptom.FAILS ? disk.read(volume) : Optional.empty();

@@ -59,8 +59,8 @@ public interface VolumeLifecycle {
     void create(String group, Volume volume, Call call) throws HostException;
 
     /**
-     * Like {@link #create}, on the appliance that serves the volume first. Keeps existing data if the kind of volume
-     * allows that.
+     * Used instead of {@link #create} on the first appliance to serve the volume. Keeps existing data if the kind of
+     * volume allows that.
      */
     default void adopt(String group, Volume volume, Call call) throws HostException {
         create(group, volume, call);

@@ -11,14 +11,15 @@ import sfo.protocol.model.Volume;
 public interface WriteHolding {
     /**
      * Sets whether the primary holds writes for ten seconds after losing its replica, instead of continuing standalone
-     * at once. Automatic failover relies on that. If set, the primary also holds back disk errors to allow a handover
-     * (ADR 0012). The setting survives an agent restart.
+     * at once. Automatic failover relies on this delay. If set, the primary also holds back disk errors to allow a
+     * handover (ADR 0012). The setting survives an agent restart.
      */
     default void holdAfterLinkLoss(String group, Volume volume, boolean hold) throws HostException {}
 
     /**
-     * Sets whether the next link holds writes after the loss of its replica until {@link #releaseWrites}, with or without an
-     * agent (ADR 0011). A mirror that can do so reports {@link MirrorState#hold}.
+     * Configures the next link. If {@code hold} is true, a primary that loses its replica holds writes until
+     * {@link #releaseWrites} is called, even while no agent runs (ADR 0011). A mirror that supports this reports
+     * {@link MirrorState#hold}.
      */
     default void holdUntilReleased(String group, Volume volume, boolean hold) throws HostException {}
 

@@ -15,7 +15,10 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.KernelLog;
 import sfo.ops.volume.BlockStat;
 
-/** One reader's view of the failed block requests in the kernel's log. Linux has no general counter of them. */
+/**
+ * Reads failed block requests from the kernel's log, because Linux has no general counter of them. Each instance keeps
+ * its own read position.
+ */
 public final class BlockErrorLog {
     private static final Logger LOG = LoggerFactory.getLogger(BlockErrorLog.class);
     private static final int REMEMBERED = 1000;

@@ -9,7 +9,10 @@ import sfo.ops.volume.VolumeHealth;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.Volume;
 
-/** Adds the errors that the kernel logs for a shared disk. They are reported until the group is started again. */
+/**
+ * Extends a shared disk's health check with the errors that the kernel logs for the disk. The errors are reported until
+ * the group is started again.
+ */
 public final class DeviceHealth implements VolumeHealth {
     private final String group;
     private final Volume volume;

@@ -38,13 +38,13 @@ public final class DiskErrors {
     /** The kinds of failed request. Their names are stored on disk and must not change. */
     public enum Failure {
         READ,
-        /** A write of the mirror, which the next resync repeats. */
+        /** A write to the replica failed. The next resync repeats the write. */
         REPLICA_WRITE,
-        /** A client's write. Its offset is not recorded, so only a full resync repeats it. */
+        /** A client's write failed. Its offset is not recorded, so only a full resync rewrites that block. */
         WRITE
     }
 
-    /** @param cause the first error, so that the fault's text does not change with each further one */
+    /** @param cause the first error, so that the fault's text does not change with each later error */
     record Stored(String disk, Set<Failure> failures, String cause) {
         Stored {
             Objects.requireNonNull(disk, "disk");
@@ -94,7 +94,10 @@ public final class DiskErrors {
         testAt = System.nanoTime();
     }
 
-    /** After a failed read, starts to read the next part of the volume. A part that fails is the first to be tried again. */
+    /**
+     * If the disk has a recorded read error, starts a test read of the next part of the volume. If that read fails, the
+     * next test starts at the same part.
+     */
     public synchronized void testReads(Path disk, Volume volume, long now) {
         if (has(disk, Failure.READ) && now - testAt >= 0) {
             long size = (volume.bytes() + (1 << 20) - 1) >> 20;

@@ -42,7 +42,8 @@ public final class DriverRecovery {
         if (Files.exists(timeout)) {
             return Long.parseLong(Files.readString(timeout).strip());
         }
-        // With native multipathing, an NVMe namespace has neither a timeout of its own nor links to its paths.
+        // Assume the default timeout for NVMe. With native multipathing, a namespace has neither a timeout of its own
+        // nor links to its paths in sysfs.
         long longest = String.valueOf(disk.getFileName()).startsWith("nvme") ? NVME_DEFAULT_MILLIS : 0;
         if (Files.isDirectory(disk.resolve("slaves"))) {
             try (DirectoryStream<Path> below = Files.newDirectoryStream(disk.resolve("slaves"))) {

@@ -24,12 +24,12 @@ public final class FlushSpeed {
     private FlushSpeed() {}
 
     /**
-     * Returns a sentence about a slow device or file, and nothing for a fast one.
+     * Returns a message if the device or file flushes slowly, and empty otherwise.
      *
-     * @throws HostException also if the host was too busy for a measurement
+     * @throws HostException if the measurement fails, or the host was too busy for it
      */
     public static Optional<String> slowness(Exec exec, Path disk, Call call) throws HostException {
-        // A hard disk flushes an empty cache at once, so timing would not reveal it.
+        // Recognize a hard disk from sysfs. Timing would not reveal it, because it flushes an empty cache at once.
         if (BlockStat.directory(disk).filter(FlushSpeed::waitsForPlatter).isPresent()) {
             return Optional.of(disk + " is on a hard disk");
         }

@@ -19,14 +19,15 @@ import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.RecordFile;
 
 /**
- * Detects writes to a backing that bypass its mirror, and stores the resulting {@link Trust} beside the volume's record.
- * While the mirror writes, a process watches for other writers. Otherwise the backing must match its {@link Stamp}.
+ * Detects writes to a backing that bypass its mirror, and stores the resulting {@link Trust} beside the volume's
+ * record. While the mirror writes, a process watches for other writers. While the mirror is stopped, the backing must
+ * match its {@link Stamp}.
  */
 public final class ChangeDetector {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeDetector.class);
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
-    /** The time limit for taking a stamp. A slower disk is compared with its replica instead. */
+    /** The time limit for taking a stamp. If it is exceeded, the disk is compared with its replica instead. */
     private static final Duration STAMPING = Duration.ofSeconds(5);
 
     private final Exec exec;
@@ -68,12 +69,15 @@ public final class ChangeDetector {
         unverified.clear();
     }
 
-    /** Whether a stamp is stored. There is none for a volume that only an earlier release has used. */
+    /**
+     * Whether a stamp is stored. False for a volume that has been used only by earlier releases, which stored no
+     * stamps.
+     */
     public boolean hasHistory() {
         return Files.exists(stampFile);
     }
 
-    /** Compares the backing with its stamp. The mirror must not have it open. */
+    /** Compares the backing with its stamp. The mirror must not have the backing open. */
     public void inspect(Path backing, Call call) throws HostException {
         GuardProcess.waitWhile(this::isWatching, call.atMost(STAMPING));
         watcher.stop();
@@ -107,7 +111,10 @@ public final class ChangeDetector {
         store(read(BOOT_ID));
     }
 
-    /** Watches for writes by any process except {@code writer}, and seals the backing when {@code writer} exits. */
+    /**
+     * Watches for writes by any process except {@code writer}, and stores a stamp of the backing when {@code writer}
+     * exits.
+     */
     public void watch(Path backing, long writer, Call call) throws HostException {
         watcher.start(backing, List.of(Long.toString(writer), changed.file().toString(), stampFile.toString()), call);
     }

@@ -22,7 +22,7 @@ public final class DeviceLock {
 
     private final GuardProcess process;
 
-    /** @param folder for the pid file; removing it releases the device */
+    /** @param folder the directory for the pid file; removing it releases the device */
     public DeviceLock(Exec exec, Path folder) {
         process = new GuardProcess(exec, "hold", folder);
     }

@@ -31,7 +31,7 @@ final class GuardProcess {
 
     /**
      * @param mode the program's first argument
-     * @param folder for the pid file and the log
+     * @param folder the directory for the pid file and the log
      */
     GuardProcess(Exec exec, String mode, Path folder) {
         this.exec = exec;
@@ -102,8 +102,8 @@ final class GuardProcess {
     }
 
     /**
-     * Whether the process is gone or a zombie. An empty command line would not prove that, because a process loses it
-     * before closing its files.
+     * Whether the process is gone or a zombie. Checking for an empty command line is not enough, because an exiting
+     * process loses its command line before it closes its files.
      */
     static boolean hasExited(long pid) {
         String stat = read(Path.of("/proc/" + pid + "/stat"));

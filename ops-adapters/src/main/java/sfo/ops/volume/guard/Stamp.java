@@ -5,7 +5,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The state of a backing while its mirror does not write to it. Stored as one line, with the fields in this order.
+ * A fingerprint of a backing, taken while its mirror is not writing to it. Stored as one line, with the fields in this
+ * order.
  *
  * @param boot the kernel's boot ID
  * @param id a file's inode, or a device's number and its sequence number in this boot
@@ -31,7 +32,12 @@ record Stamp(String boot, boolean device, String id, long bytes, long writes, St
                 : Optional.empty();
     }
 
-    /** @param stored the last stamp; only the boot ID if the mirror was still writing; empty if nothing is stored */
+    /**
+     * Compares this stamp with the stored one, to tell whether the backing has changed.
+     *
+     * @param stored the stamp file's content: the last stamp, or only a boot ID if the mirror was still writing, or an
+     *     empty string if nothing is stored
+     */
     Trust since(String stored) {
         if (wasWrittenSinceBoot(stored)) {
             return Trust.CHANGED;

@@ -3,7 +3,10 @@ package sfo.ops.volume.guard;
 /** What is known about writes to a backing that bypassed its mirror. */
 public enum Trust {
     UNCHANGED,
-    /** There is no evidence either way, as after a power cut. The copy can be served, but its next resync must compare it. */
+    /**
+     * It is unknown whether the backing was changed, for example after a power cut. The backing can be served, but the
+     * next resync must compare it with the peer's copy.
+     */
     UNVERIFIED,
     CHANGED
 }
