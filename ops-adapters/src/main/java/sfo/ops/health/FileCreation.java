@@ -9,8 +9,9 @@ import sfo.ops.health.ProbeProcess.Request;
 import sfo.ops.volume.fs.Mounts;
 
 /**
- * Finds out why clients cannot create a file on a volume. It creates one only in the agent's own directory, where
- * clients do not see it, and inspects the directories of the shares. A child process does both, because either may hang.
+ * Finds out why clients cannot create a file on a volume. It inspects the shares' directories, and creates a test file
+ * in the agent's own directory, where clients do not see it. Both checks run in a child process, because either may
+ * hang.
  *
  * @param shares the directories in which clients may create files
  */
@@ -62,7 +63,7 @@ record FileCreation(ProbeProcess process, Path point, List<Path> shares) {
         return shares.isEmpty() ? Optional.empty() : volumeSpace().flatMap(FileCreation::full);
     }
 
-    /** The volume's free space; empty if the volume has just failed, which the next write reports. */
+    /** The volume's free space; empty if it cannot be read. The next write probe reports a failed volume. */
     private Optional<Space> volumeSpace() throws HostException {
         return Optional.of(process.ask(Request.SPACE, point))
                 .filter(Reply::ok)
@@ -73,7 +74,10 @@ record FileCreation(ProbeProcess process, Path point, List<Path> shares) {
         return volume.shortage().map(lack -> "it has " + lack + "; delete files, or enlarge the volume");
     }
 
-    /** Creates and removes a file. The counters do not show every shortage, such as that of a btrfs quota group. */
+    /**
+     * Creates and removes a test file, and returns the reason if that fails. This finds shortages that statfs(2) does
+     * not show, such as an exhausted btrfs quota group.
+     */
     Optional<String> attempt() throws HostException {
         String cause =
                 process.ask(Request.CREATE, point.resolve(".sfo/health.new")).error();

@@ -33,8 +33,8 @@ public final class HostHealth implements HealthProbes {
     /**
      * The probes' dependencies on the host.
      *
-     * @param disks the device or file of a primary volume, by its group
-     * @param offline the shares and LUNs that a group's servers were started without
+     * @param disks returns the device or file of a primary volume, given the group's name and the volume
+     * @param offline the shares and LUNs that were left out when a group's servers were started
      */
     public record Parts(
             Exec exec,
@@ -206,7 +206,7 @@ public final class HostHealth implements HealthProbes {
     public void cutOffFailed(String group, String term, Call call) throws HostException {
         Watched watched = groups.get(group);
         if (watched != null && watched.term.equals(Optional.of(term))) {
-            // Give each volume the full time limit, because one may wait minutes for its disk.
+            // Give each volume the full time limit, because a single volume may wait minutes for its disk.
             Duration limit = call.left();
             for (VolumeWatch volume : watched.volumes.values()) {
                 volume.cutOffIfFailed(Call.of(call.tag(), limit));

@@ -9,7 +9,7 @@ import java.time.Duration;
 final class IdleDisk {
     static final Duration AWAKE = Duration.ofMinutes(10);
     static final Duration SETTLE = Duration.ofMinutes(2);
-    /** More sectors than this between two probes cannot have been caused by the probes. */
+    /** The most sectors that the probes themselves can transfer in one interval. Anything more counts as use. */
     static final long NOISE = 2048;
 
     private long usedAt;
@@ -21,7 +21,7 @@ final class IdleDisk {
         probedAt = now;
     }
 
-    /** @param counter changes with every transfer to or from the volume, by its number of sectors */
+    /** @param counter a value that changes by the number of sectors transferred to or from the volume */
     boolean isInUse(long counter, long now) {
         long change = Math.abs(counter - sectors);
         sectors = counter;

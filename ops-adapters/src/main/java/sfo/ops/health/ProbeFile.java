@@ -40,7 +40,7 @@ record ProbeFile(Exec exec, ProbeProcess process, Path point) {
         return process.ask(Request.WRITE, path()).error();
     }
 
-    /** Opens the file for writing. That wakes no disk, but waits for a frozen file system. */
+    /** Opens the file for writing. Opening does not wake the disk, but it blocks if the file system is frozen. */
     String open() throws HostException {
         return process.ask(Request.OPEN, path()).error();
     }

@@ -18,8 +18,9 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
 
 /**
- * The child process that touches one volume for its probes; see {@code volume-probe.c}. Starting a command would cost far
- * more than the probe itself. The process starts with the first request, and ends when the requests have stopped.
+ * The child process that performs the probes' I/O on one volume; see {@code volume-probe.c}. It is reused, because
+ * starting a command would cost far more than the probe itself. It starts with the first request, and ends when no
+ * request has arrived for a while.
  */
 final class ProbeProcess {
     /** How long an unused process is kept. This exceeds the interval between two requests for an idle volume. */
@@ -76,8 +77,8 @@ final class ProbeProcess {
     }
 
     /**
-     * Sends a request, starting the process if necessary. There is no time limit, because a held write may wait
-     * indefinitely.
+     * Sends a request, starting the process if necessary. There is no time limit, because a mirror may hold back a
+     * write indefinitely.
      */
     Reply ask(Request request, Path path) throws HostException {
         lock.lock();
@@ -114,7 +115,10 @@ final class ProbeProcess {
                 });
     }
 
-    /** Returns whether the process will get no further request. Never waits for one that hangs. */
+    /**
+     * Retires the process if it has been unused since the last call, and returns whether it is retired. Returns false
+     * at once while a request is running, because the request may hang.
+     */
     private boolean retire(Child watched) {
         if (!lock.tryLock()) {
             return false;

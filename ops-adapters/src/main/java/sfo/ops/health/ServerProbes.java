@@ -37,7 +37,7 @@ final class ServerProbes {
         void send(InetAddress server, int millis) throws IOException;
     }
 
-    /** @param name the last part of the id of its plan step */
+    /** @param name the last part of the ID of the plan step that starts the server */
     private record Server(String name, String title, Request request) {}
 
     private final String group;

@@ -25,7 +25,7 @@ import sfo.protocol.model.Fault;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
-/** Finds the fault of one served volume, from its write probe and from what lies below it. */
+/** Diagnoses one served volume, using its write probe and the health of the underlying storage. */
 final class VolumeWatch {
     private static final Logger LOG = LoggerFactory.getLogger(VolumeWatch.class);
     private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(250);
@@ -37,7 +37,7 @@ final class VolumeWatch {
     private final Path point;
     private final List<Path> shares;
     private volatile WriteProbe probe;
-    /** The result of the last check of the unmounted volume, if that failed. */
+    /** The fault that the last check of the unmounted volume found, if any. */
     private volatile Optional<Fault> checked = Optional.empty();
 
     private boolean cutOff;
@@ -128,7 +128,7 @@ final class VolumeWatch {
         }
     }
 
-    /** @param disk the unmounted device or file that is the volume */
+    /** @param disk the volume's device or image file, which must not be mounted */
     void check(FileSystemCheck checker, String group, Path disk, Call call) throws HostException {
         checked = Optional.empty();
         if (volume.hasPool() || volume.bySnapshots()) {
@@ -170,9 +170,9 @@ final class VolumeWatch {
     }
 
     /**
-     * Kills a daemon, or disconnects a disk, that hangs without a break until {@code deadline}.
+     * Kills the volume's daemon or disconnects its disk if it hangs continuously until {@code deadline}.
      *
-     * @param deadline by the monotonic clock
+     * @param deadline a value of {@code System.nanoTime()}
      */
     void freeIfHungUntil(long deadline, Call call) throws HostException {
         Optional<Fault> hang;
@@ -192,7 +192,10 @@ final class VolumeWatch {
         }
     }
 
-    /** Frees a failed volume so that it can be unmounted. Where a lazy unmount is used, no local process is killed. */
+    /**
+     * Frees a failed volume so that it can be unmounted. If the back end can disconnect the failed storage, local
+     * processes keep running. Otherwise the processes that use the volume are evicted.
+     */
     synchronized void cutOffIfFailed(Call call) throws HostException {
         Optional<Fault> fault = cutOff ? Optional.empty() : fault(call).filter(it -> it.isOfStorage() && it.isOutage());
         if (fault.isPresent()) {

@@ -14,8 +14,8 @@ import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.Timings;
 
 /**
- * Writes and flushes one block of a mounted volume. A child process does that, because an agent with a thread that
- * waits for a hung volume could not be restarted.
+ * Writes and flushes one block of a mounted volume. The write runs in a child process, because the agent could not be
+ * restarted if one of its own threads were blocked on a hung volume.
  */
 final class WriteProbe {
     /** A volume counts as hung if it completes no request for this long. If any request completes, it is only slow. */
@@ -23,7 +23,7 @@ final class WriteProbe {
     /** The hang timeout for a volume without I/O counters, whose progress cannot be observed. */
     private static final Duration HANG_UNCOUNTED = Duration.ofSeconds(30);
 
-    /** The time limit of a probe. It is effectively unlimited, because a held write may wait indefinitely. */
+    /** The time limit of a probe. It is effectively unlimited, because a mirror may hold back a write indefinitely. */
     private static final Duration LIMIT = Duration.ofDays(365);
 
     /** Only one run in this many creates a file and inspects every share. */
@@ -80,7 +80,7 @@ final class WriteProbe {
         return probe.runningSince().orElseGet(System::nanoTime) - awakeAt >= Timings.SPIN_DOWN.toNanos();
     }
 
-    /** Whether a write that {@link #hangs} may only be waiting for the disk to spin up. */
+    /** Whether a write that {@link #hangs} could be explained by a disk that is still spinning up. */
     boolean mayBeSpinningUp() {
         long limit = Timings.SPIN_UP.plus(HANG).toNanos();
         return mayBeAsleep() && probe.runningSince().stream().anyMatch(since -> System.nanoTime() - since <= limit);
@@ -102,7 +102,7 @@ final class WriteProbe {
         return obstacle;
     }
 
-    /** Whether a write has been waiting for longer than a probe of a server may take. */
+    /** Whether the current write has been waiting so long that the storage could also delay the server probes. */
     boolean isSlow() {
         return probe.runningSince().stream()
                 .anyMatch(since ->

@@ -117,7 +117,10 @@ public final class AllocatedFiles implements LunFiles {
         return !Files.getFileStore(path).type().equals("fuse.zfs");
     }
 
-    /** The free space, less what initiators have discarded from the LUNs in {@code directory} and may write again. */
+    /**
+     * The free space, minus the holes in the LUN files in {@code directory}. Initiators have discarded those blocks,
+     * but may write them again.
+     */
     private long unreserved(Path directory, Call call) throws HostException, IOException {
         long discarded = exec.need(
                         call, "find", directory.toString(), "-maxdepth", "1", "-type", "f", "-printf", "%s %b\\n")
@@ -159,7 +162,7 @@ public final class AllocatedFiles implements LunFiles {
                 && !Files.getAttribute(folder, "unix:dev").equals(Files.getAttribute(folder.resolve(".."), "unix:dev"));
     }
 
-    /** @throws HostException unless each LUN's file is there and has at least its size */
+    /** @throws HostException if a LUN's file is missing or smaller than the LUN */
     static void need(IscsiServer server) throws HostException {
         for (IscsiTarget target : server.targets()) {
             for (Lun lun : target.luns()) {

@@ -18,9 +18,10 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.AnsweringTargets;
 
 /**
- * Verifies every LUN as an initiator in the group's network namespace, at the failover address, whose interface may
- * still be down. There is no retry, because a configured server already has all its targets. Facts: {@code silent}, the
- * targets and LUNs that did not answer.
+ * Verifies every LUN by logging in to the failover address from inside the group's network namespace. This works while
+ * the interface is still down. There is no retry, because a configured server already has all its targets.
+ *
+ * <p>Facts: {@code silent}, the targets and LUNs that did not answer.
  */
 public final class AnsweringTargetsAdapter implements Adapter<AnsweringTargets> {
     private final BiFunction<String, String, Path> mountPoints;
@@ -63,7 +64,7 @@ public final class AnsweringTargetsAdapter implements Adapter<AnsweringTargets> 
         }
     }
 
-    /** A check changes nothing. */
+    /** Does nothing, because the check makes no changes. */
     @Override
     public void revert(AnsweringTargets resource, Facts before, Call call) {}
 

@@ -50,7 +50,7 @@ public final class ChapSecrets {
         return lines.get(0);
     }
 
-    /** @param mounts the mount points of the volumes with LUNs of the user's target */
+    /** @param mounts the mount points of the volumes that hold the target's LUNs */
     static String of(String user, Collection<Path> mounts) throws HostException {
         for (Path mount : mounts) {
             Path file = mount.resolve(FOLDER).resolve(user);
@@ -62,7 +62,7 @@ public final class ChapSecrets {
                 + "; to set a new secret, run: sfo target set GROUP TARGET --chap-user NAME --chap-secret FILE");
     }
 
-    /** Sets a random secret if the user has none, which blocks logins. Returns whether it did. */
+    /** If the user has no secret, sets a random one so that nobody can log in. Returns whether it set a secret. */
     public static boolean lockIfMissing(String user, Collection<Path> mounts) throws HostException {
         boolean missing = mounts.stream()
                 .allMatch(mount -> Files.notExists(mount.resolve(FOLDER).resolve(user)));

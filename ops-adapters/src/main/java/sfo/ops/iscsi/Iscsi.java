@@ -116,7 +116,10 @@ final class Iscsi implements AutoCloseable {
         }
     }
 
-    /** Login keys that LIO would otherwise propose itself, and then end the login for lack of an answer. */
+    /**
+     * Login keys to send for LIO's sake. Otherwise LIO proposes them itself, and aborts the login when this client does
+     * not answer.
+     */
     private static final String WANTED_BY_LIO = String.join(
             "\0",
             "MaxConnections=1",
@@ -155,7 +158,7 @@ final class Iscsi implements AutoCloseable {
         }
     }
 
-    /** Logs in for discovery and out again, unless the target refuses that. */
+    /** Opens a discovery session, and logs out again if the target accepted the login. */
     void discover() throws IOException {
         Pdu response = exchange(
                 ThreadLocalRandom.current().nextInt(),

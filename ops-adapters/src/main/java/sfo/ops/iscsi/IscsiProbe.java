@@ -20,7 +20,10 @@ public final class IscsiProbe {
 
     private IscsiProbe() {}
 
-    /** Logs in to a discovery session. A refusal is an answer too. Call in the group's network namespace. */
+    /**
+     * Checks that the server responds to a discovery login, even with a refusal. Call this in the group's network
+     * namespace.
+     */
     public static void ping(InetAddress server, int millis) throws IOException {
         try (Iscsi session = new Iscsi(server, IscsiServerAdapter.PORT, millis)) {
             session.discover();

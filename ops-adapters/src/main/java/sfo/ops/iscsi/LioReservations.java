@@ -19,7 +19,8 @@ import sfo.protocol.plan.Resource.IscsiServer;
 
 /**
  * Keeps the persistent reservations of LIO's LUNs on their volumes. The kernel writes them to a file below its database
- * directory before it acknowledges a change. That file is a link to the volume, from where the next server loads them.
+ * directory before it acknowledges a change. This class makes that file a symbolic link to the volume, so that the next
+ * active appliance can load the reservations.
  */
 final class LioReservations {
     private static final Pattern REGISTRATION =

@@ -99,7 +99,7 @@ final class LioTargets {
         return shown.substring(shown.indexOf(':') + 1).strip();
     }
 
-    /** Whether the target has only what {@link #make} creates before it sets the alias. */
+    /** Whether the target looks as if {@link #make} had been interrupted before it set the alias. */
     boolean isUnfinished(String iqn) throws HostException {
         Path portalGroup = TARGETS.resolve(iqn).resolve("tpgt_1");
         for (String part : List.of("np", "lun", "acls")) {
@@ -185,8 +185,9 @@ final class LioTargets {
     }
 
     /**
-     * Whether {@link #change} and {@link #setAccess} suffice. A target that was open to everyone cannot be restricted,
-     * because the kernel keeps a hidden ACL for each initiator that it has seen.
+     * Whether {@link #change} and {@link #setAccess} can make the change without recreating the target. They cannot
+     * restrict a target that was open to everyone, because the kernel keeps a hidden ACL for each initiator that it has
+     * seen.
      */
     static boolean canChange(ServedTarget from, ServedTarget to) {
         return from.id() == to.id()
@@ -203,8 +204,8 @@ final class LioTargets {
         SortedSet<String> missing = new TreeSet<>(target.access());
         boolean everyone = missing.remove(EVERYONE);
         if (everyone) {
-            // Create ACLs for the registered initiators. A reservation is enforced only once its initiator has an ACL,
-            // so others could otherwise write until it logs in.
+            // Create ACLs for the registered initiators now. The kernel enforces a reservation only once its holder has
+            // an ACL, so other initiators could otherwise write until the holder logs in.
             missing.addAll(reservations.initiators(target));
         }
         for (Path acl : folders(portalGroup.resolve("acls"))) {
@@ -318,7 +319,7 @@ final class LioTargets {
         return !folders(disks).isEmpty();
     }
 
-    /** Removes the backstores of all targets except these, which closes their files. */
+    /** Removes the group's backstores, which closes their files. Skips the targets whose IDs are in {@code but}. */
     void removeDisks(Collection<Integer> but) throws HostException {
         for (Path disk : folders(disks)) {
             String name = name(disk);

@@ -22,9 +22,9 @@ import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 
 /**
- * A target as a server serves it on this host.
+ * An iSCSI target as configured in tgtd or LIO on this host.
  *
- * @param disks by LUN number
+ * @param disks the LUNs, by number
  * @param access the allowed initiators, in the server's syntax
  * @param accounts the CHAP users that may log in
  */
@@ -161,8 +161,8 @@ record ServedTarget(
     }
 
     /**
-     * The size that tgtd serves. tgtd reads a file's size only once and reports it rounded to MB, so its figure is used
-     * only if the file has grown since.
+     * The size that tgtd serves. This is the file's exact size, unless the file has grown since tgtd opened it. In that
+     * case it is the size that tgtd reports, which is rounded to MB.
      */
     private static long servedBytes(Path file, String shown) throws HostException {
         long bytes = AllocatedFiles.bytes(file);
@@ -171,7 +171,7 @@ record ServedTarget(
         return served + 500_000 <= bytes ? served : bytes;
     }
 
-    /** Whether a disk has another size in {@code other}. The servers must end the target's sessions to change that. */
+    /** Whether any LUN has a different size in {@code other}. Resizing a LUN requires ending the target's sessions. */
     boolean isResizedIn(ServedTarget other) {
         return disks.entrySet().stream().anyMatch(entry -> {
             Disk disk = entry.getValue();

@@ -13,8 +13,8 @@ public final class TargetLogin {
     private TargetLogin() {}
 
     /**
-     * The portal to connect to. This is loopback, which is always admitted, if the target restricts its clients. It is
-     * also loopback for an IPv6 address, which is unreachable while its interface is down.
+     * The portal to connect to. If the target restricts its clients, this is loopback, which is always admitted.
+     * Loopback also replaces an IPv6 address, because that address is unreachable while its interface is down.
      */
     public static String portal(String address, IscsiTarget target) {
         return address.contains(":") || !target.clients().isEmpty() ? ServedTarget.INSIDE : address;

@@ -92,7 +92,8 @@ final class TgtControl {
     }
 
     /**
-     * Deletes a target and its sessions. tgtd refuses while a LUN has a command in progress, so this waits for those.
+     * Deletes a target and its sessions. Retries for a few seconds, because tgtd refuses while a LUN has a command in
+     * progress.
      */
     void deleteTarget(int id, Call call) throws HostException {
         Call patience = call.atMost(Duration.ofSeconds(5));
@@ -109,7 +110,7 @@ final class TgtControl {
         }
     }
 
-    /** @param sync a write is on disk before it is acknowledged */
+    /** @param sync whether each write must be on disk before it is acknowledged */
     void newLun(int target, int lun, String path, boolean sync, Call call) throws HostException {
         String flags = sync ? ",bsoflags=sync" : "";
         ask(

@@ -20,7 +20,10 @@ record ByKernel<R extends Resource>(Predicate<R> wanted, Adapter<R> kernel, Adap
         return program.kind();
     }
 
-    /** Covers only the user-space server. Surveys list the kernel server's prerequisites separately. */
+    /**
+     * Reports only the user-space server's missing prerequisites. The host lists the kernel server as a separate
+     * plugin.
+     */
     @Override
     public List<Lack> lacks() {
         return program.lacks();

@@ -368,7 +368,7 @@ public final class LinuxHost implements Host, AutoCloseable {
         choices()
                 .forEach(choice -> all.add(
                         plugin(choice.name(), choice.family(), choice.lacks().get())));
-        // These features are optional for serving shares, so their absence must not block a failover.
+        // List these optional features as separate plugins, so that their absence does not block a failover of shares.
         all.add(plugin(SmbModules.PREVIOUS_VERSIONS_PLUGIN, "share", InstalledModules.lacks()));
         all.add(plugin(ContinuousShares.PLUGIN, "share", PersistentHandles.lacks()));
         Map<String, List<Lack>> ofVolumes = new TreeMap<>(snapshots.lacks());

@@ -177,7 +177,7 @@ record LinuxStartChecks(
         }
     }
 
-    /** @param grows whether the server creates files there when it starts */
+    /** @param grows whether the server creates files in {@code state} when it starts */
     private List<Reason> state(Path state, boolean grows, String... directories) throws HostException {
         for (String name : directories) {
             try {
@@ -191,7 +191,10 @@ record LinuxStartChecks(
         return grows ? room(state) : List.of();
     }
 
-    /** Finds broken shares and LUNs. A running server keeps serving open files that a new one cannot find. */
+    /**
+     * Finds the shares and LUNs that would go offline if the server were restarted. They may still work now, because
+     * the running server has their files open.
+     */
     private List<Reason> broken(Resource server) throws HostException {
         Set<String> alreadyOffline = offline.withheld(server);
         return OfflineResources.faults(server).entrySet().stream()

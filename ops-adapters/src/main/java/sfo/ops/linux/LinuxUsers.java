@@ -23,7 +23,7 @@ final class LinuxUsers implements UserAccounts {
     private final SmbPasswords passwords;
     private final Consumer<Path> onChanged;
 
-    /** @param onChanged is given the state directory after a change to its databases */
+    /** @param onChanged called with the state directory after the databases in it have changed */
     LinuxUsers(Exec exec, SmbPasswords passwords, Consumer<Path> onChanged) {
         this.onChanged = onChanged;
         this.exec = exec;
@@ -45,7 +45,8 @@ final class LinuxUsers implements UserAccounts {
     }
 
     /**
-     * All local entries, and those of a directory service for the given keys. The directory may be too large to list.
+     * All local entries, plus the entries that a directory service has for the given keys. The directory service is
+     * only queried by key, because it may be too large to list.
      */
     private List<String[]> entries(String database, Set<String> keys, Call call) throws HostException {
         String lines = exec.need(call, "getent", "-s", "files", database);

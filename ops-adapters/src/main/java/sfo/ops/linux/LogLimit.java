@@ -11,7 +11,10 @@ import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.qemu.daemon.FailedRequests;
 
-/** Starts {@code log-limit.c} for the logs of servers and mirror daemons. Like them, it outlives the agent. */
+/**
+ * Starts {@code log-limit.c}, which limits the size of the servers' and mirror daemons' logs. Like those daemons, the
+ * process keeps running when the agent stops.
+ */
 public final class LogLimit {
     /**
      * The patterns of the log files. Searching the whole run directory would enter mounts, which can hang or hold

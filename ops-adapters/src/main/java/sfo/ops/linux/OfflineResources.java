@@ -50,7 +50,7 @@ final class OfflineResources {
         this.directory = directory;
     }
 
-    /** {@code listener} is called with the group when a report finds that an offline resource can be served again. */
+    /** Sets the listener that is called with a group's name when one of its offline resources can be served again. */
     void whenRepaired(Consumer<String> listener) {
         repaired = listener;
     }
@@ -176,7 +176,7 @@ final class OfflineResources {
         return found;
     }
 
-    /** @param withheld empty when a change of the server begins */
+    /** @param withheld the resources that were left out of the server; absent while the server is being changed */
     void onChanged(Resource server, Optional<Set<String>> withheld) {
         running.put(file(server), new Running(server, withheld));
     }
@@ -191,8 +191,8 @@ final class OfflineResources {
     }
 
     /**
-     * Whether the servers of these resources have taken offline everything that is being restored, and nothing that is
-     * intact. If not, requests a repair.
+     * Whether the servers of these resources are up to date: everything that is being restored is offline, and
+     * everything that is intact is served. If not, requests a repair.
      */
     boolean areCurrent(String group, List<String> resources) throws HostException {
         for (String kind : resources.stream()

@@ -22,7 +22,8 @@ final class ShutdownUnit {
 
     /** Updates the script, and starts the unit unless an earlier agent has. A failure is only logged. */
     static void install(Exec exec, Path run, Path mounts) {
-        // Only sfo-agent.service sets the variable. An agent that was started by hand leaves no unit behind.
+        // Install the unit only under sfo-agent.service, which sets this variable. An agent that was started by hand
+        // must not leave a unit behind.
         if (!Systemd.isRunning() || System.getenv("SFO_GATE_FILE") == null) {
             return;
         }

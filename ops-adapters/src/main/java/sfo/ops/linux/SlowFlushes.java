@@ -24,7 +24,7 @@ import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
 
-/** Warns of volumes on which strict durability meets a disk of this appliance that flushes slowly. */
+/** Warns if a volume has strict durability and its disk on this appliance is slow to flush. */
 final class SlowFlushes {
     private static final Logger LOG = LoggerFactory.getLogger(SlowFlushes.class);
     private static final Duration REFRESH = Duration.ofMinutes(10);
@@ -83,8 +83,8 @@ final class SlowFlushes {
     }
 
     /**
-     * Whether the volume has a share with strict durability. A volume without shares counts if its future shares will
-     * be strict, unless it is used for iSCSI.
+     * Whether the volume has a share with strict durability. Also true if it has no shares and no LUNs, and the group's
+     * default durability is strict.
      */
     private static boolean isStrict(GroupDefinition group, Volume volume) {
         List<Share> shares = group.shares().stream()
@@ -158,7 +158,10 @@ final class SlowFlushes {
                         .toList();
     }
 
-    /** The disks in a report of btrfs or ZFS that a flush waits for: the log devices, if the pool has any. */
+    /**
+     * Parses a btrfs or ZFS device listing, and returns the disks that a flush waits for. These are the log devices if
+     * the pool has any, and otherwise the data disks.
+     */
     static List<Path> poolDisks(String report) {
         String used = report.split("(?m)^\\t(cache|spares)\\s*$", 2)[0];
         String[] parts = used.split("(?m)^\\tlogs\\s*$", 2);

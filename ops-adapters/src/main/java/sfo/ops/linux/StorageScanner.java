@@ -34,8 +34,8 @@ import sfo.protocol.control.Views.StorageView;
 import sfo.protocol.model.Volume;
 
 /**
- * Discovers the storage on this host that fails over with a group, or could. Each kind of storage is inspected
- * separately and read-only, so a hung or missing tool does not hide the other kinds.
+ * Discovers the storage on this host that a group uses or could use. Each kind of storage is inspected separately and
+ * read-only, so a hung or missing tool does not hide the other kinds.
  */
 public final class StorageScanner {
     private static final Logger LOG = LoggerFactory.getLogger(StorageScanner.class);
@@ -59,7 +59,7 @@ public final class StorageScanner {
             StorageView.POOL, this::pools,
             StorageView.MIRROR, this::mirrors);
 
-    /** @param mirrors see {@code QemuMirror.records} */
+    /** @param mirrors the directory of the built-in mirror's records; see {@code QemuMirror.records} */
     public StorageScanner(Exec exec, Path mirrors) {
         this(exec, List.of(), mirrors);
     }

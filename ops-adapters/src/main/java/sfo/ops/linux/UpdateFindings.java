@@ -19,7 +19,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 
-/** Reports the processes that a package update has not reached, because nothing restarts them automatically. */
+/** Reports the processes that still run old code after a package update. Nothing restarts them automatically. */
 public final class UpdateFindings {
     private UpdateFindings() {}
 

@@ -80,7 +80,11 @@ public final class VolumeBackEnds implements Mirror {
         this.snapshots = snapshots;
     }
 
-    /** A kind's back end, and where it presents a primary volume of a group. */
+    /**
+     * The back end for one kind of volume.
+     *
+     * @param disk returns the path of the volume while it is primary, given the group's name
+     */
     private record BackEnd(Mirror mirror, Function<String, Path> disk, DeviceGrowth growth) {}
 
     private BackEnd backEnd(Volume volume) {
@@ -220,8 +224,8 @@ public final class VolumeBackEnds implements Mirror {
     /**
      * Dispatches to the adapter for the resource's kind of volume.
      *
-     * @param own the built-in mirror's adapter, whose prerequisites are always reported; those of other kinds are
-     *     reported only if a volume needs them
+     * @param own the built-in mirror's adapter. Its missing prerequisites are always reported, whereas those of other
+     *     back ends are reported only if a volume uses them
      */
     private record Each<R extends Resource>(
             Adapter<R> own, AsRunning<R> running, Function<R, Adapter<R>> of, Preparation<R> preparation)

@@ -38,7 +38,10 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
         return broken.equals(withheld) ? facts : facts.with(CONTENT, "damaged");
     }
 
-    /** A running server is left alone when content is damaged: connected clients may still be able to use it. */
+    /**
+     * Accepts a running server even if a share or LUN has since been damaged, because connected clients may still be
+     * able to use that share or LUN.
+     */
     @Override
     public boolean holds(R resource, Facts facts) {
         return switch (facts.get(CONTENT)) {

@@ -57,8 +57,8 @@ final class HostServices {
     }
 
     /**
-     * Keeps the servers of packages that are not yet installed from starting. An administrator's own policy stays in
-     * place, and {@link #disable} stops any server which that policy allowed to start.
+     * Installs a policy-rc.d script that keeps the servers of new packages from starting. If the administrator already
+     * has such a script, it is left in place, and {@link #disable} later stops any server that started.
      *
      * @return the environment entry that apt needs
      */
