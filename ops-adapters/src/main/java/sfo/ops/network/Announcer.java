@@ -26,8 +26,9 @@ final class Announcer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Announcer.class);
     private static final List<Long> AGAIN = List.of(100L, 300L, 1000L, 3000L, 10_000L);
     /**
-     * The interval of periodic announcements. A former owner that wakes from a hang briefly sends from the failover
-     * MAC, and switches then forward to it until the active appliance sends another frame.
+     * The interval of periodic announcements. If a formerly active appliance wakes from a hang, it briefly sends from
+     * the failover MAC. Switches then forward clients' traffic to the wrong appliance until the next announcement or
+     * other frame from the active one.
      */
     private static final Duration REFRESH = Duration.ofSeconds(5);
 
@@ -135,8 +136,8 @@ final class Announcer implements AutoCloseable {
     }
 
     /**
-     * Resets clients' connections with a "tickle ACK". The client answers an ACK that has invalid sequence numbers with
-     * the valid ones. This host does not know the connection, so it replies with a reset that the client accepts.
+     * Resets clients' connections with a "tickle ACK", an ACK with invalid sequence numbers. The client replies with
+     * the valid numbers. This host does not know the connection, so it answers with a reset that the client accepts.
      */
     void reset(Namespace where, String device, List<Connections.Connection> connections, Call call)
             throws HostException {

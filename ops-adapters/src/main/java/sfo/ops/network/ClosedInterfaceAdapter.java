@@ -137,7 +137,8 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
         String slot = resource.definition().slot();
         announcer.stop(group, slot);
         if (!group.isSound()) {
-            // A reboot has undone this step. The NIC may be gone since, or another one may have its name.
+            // A reboot has undone this step. Leave the NIC alone: it may have been removed, or its name may now belong
+            // to another NIC.
             return;
         }
         if (nic.use() == Nic.Use.SPARE) {
@@ -240,7 +241,7 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
         if (wanted.mac().isPresent() && !link.mac().equals(wanted.mac().get().value())) {
             lines.add("link set" + on + " address " + wanted.mac().get());
         }
-        // Deleting one IPv4 address can delete others of its network, so all are replaced.
+        // Replace all addresses, because deleting one IPv4 address can also delete others in the same subnet.
         boolean replaces = !wanted.addresses().containsAll(link.given());
         if (replaces) {
             lines.add("addr flush" + on);

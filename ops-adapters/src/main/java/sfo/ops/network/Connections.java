@@ -77,15 +77,15 @@ public final class Connections {
     private record Seen(Counters counters, long nanos, List<String> connections) {}
 
     /**
-     * The numbers of accepted, of opened and of currently established TCP connections.
+     * A namespace's counts of accepted (incoming), opened (outgoing) and currently established TCP connections.
      *
-     * @param external the received TCP segments, less the packets on loopback
+     * @param external the number of received TCP segments, minus the packets received on loopback
      */
     record Counters(long accepted, long opened, long established, long external) {
         /**
-         * Whether the counters indicate that no client has connected or disconnected since {@code earlier}. Health
-         * probes cancel out: each counts as both accepted and opened, and stays on loopback. Other traffic could cancel
-         * out too, so this is trusted only for a limited time.
+         * Whether the counters indicate that no client has connected or disconnected since {@code earlier}. A health
+         * probe connects over loopback and raises the accepted and opened counts equally, so equal increases are
+         * ignored. Other traffic could look the same, so they are ignored only while {@code age} is below MAX_AGE.
          */
         boolean showSameClients(Counters earlier, Duration age) {
             return (accepted == earlier.accepted && established == earlier.established)

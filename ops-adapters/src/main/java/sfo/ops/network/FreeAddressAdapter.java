@@ -26,8 +26,8 @@ import sfo.protocol.plan.Resource.FreeAddress;
  * Checks for duplicate addresses with ARP probes (RFC 5227) and neighbour solicitations, sent from the NIC's own MAC.
  * The result is cached for two seconds, so that inspect, apply and the final inspect share one probe.
  *
- * <p>A spare NIC is probed before it moves, either by this adapter or by {@link ClosedInterfaceAdapter}. Once it has
- * the failover MAC, it must send nothing.
+ * <p>On a spare NIC, this adapter or {@link ClosedInterfaceAdapter} sends the probes before the NIC moves into the
+ * group's namespace. After the move the NIC has the failover MAC, so it must not send probes.
  */
 final class FreeAddressAdapter implements Adapter<FreeAddress> {
     private static final String FREE = "free";
@@ -84,7 +84,10 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
         }
     }
 
-    /** Brings a spare NIC up. See also {@link SwitchPorts#awaitForwarding}. */
+    /**
+     * Waits until the NIC's switch port forwards, after bringing the NIC up if it is a spare. See
+     * {@link SwitchPorts#awaitForwarding}.
+     */
     Call awaitPort(FailoverInterface slot, Nic nic, Call call) throws HostException {
         if (nic.use() == Nic.Use.SHARED) {
             return ports.awaitForwarding(slot, nic.device(), call);
@@ -187,7 +190,7 @@ final class FreeAddressAdapter implements Adapter<FreeAddress> {
             return probe(resource, group, moved.get(), links, call);
         }
         if (moved.isPresent()) {
-            // The NIC was probed before it moved, and must send nothing now.
+            // The address was probed before the NIC moved into the group's namespace. The NIC must send nothing now.
             return free(resource.definition());
         }
         Ip.Link nic = Nics.named(device, links, slot);

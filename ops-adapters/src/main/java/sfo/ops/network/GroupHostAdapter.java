@@ -11,7 +11,10 @@ import sfo.ops.api.Lack;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.GroupHost;
 
-/** The group's network namespace, {@code sfo-GROUP}, with loopback up. Its revert ends whatever still runs in it. */
+/**
+ * Creates the group's network namespace, {@code sfo-GROUP}, with loopback up. Reverting the step ends any process that
+ * still runs in the namespace.
+ */
 final class GroupHostAdapter implements Adapter<GroupHost> {
     private static final Facts BROKEN = Facts.of("namespace", "broken");
 

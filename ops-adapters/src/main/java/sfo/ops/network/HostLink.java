@@ -28,14 +28,15 @@ import sfo.protocol.model.Nic;
 import sfo.protocol.plan.Resource.OpenInterface;
 
 /**
- * Lets the active appliance reach its own failover addresses. Linux passes no frames between a NIC and a macvlan on it, but it
- * does between two macvlans. So the host gets a second macvlan, without addresses, and a route to each failover address.
- * The same holds for ipvlans, except that replies arrive on the NIC.
+ * Lets the active appliance reach its own failover addresses. Linux passes no frames between a NIC and a macvlan on it,
+ * but it does between two macvlans. So the host gets a second macvlan without addresses, the "host link", and a route
+ * through it to each failover address. Ipvlans work the same way, except that replies arrive on the NIC.
  *
- * <p>The host's traffic enters the failover interface like any other client's. It therefore stops when that interface goes down
- * or its isolation lease expires. Both sides have permanent neighbour entries, so the link sends nothing to the network.
+ * <p>The host's traffic enters the failover interface like any other client's. It therefore stops when that interface
+ * goes down or its isolation lease expires. Both sides have permanent neighbour entries, so the link sends nothing to
+ * the network.
  *
- * <p>An address that the host reaches through a router or another NIC needs no route. Neither does one on a spare NIC.
+ * <p>No route is needed if the address is on a spare NIC, or if the host reaches it through a router or another NIC.
  */
 final class HostLink {
     private static final Pattern NAME = Pattern.compile("sfo\\d-\\p{XDigit}{8}");
@@ -70,7 +71,10 @@ final class HostLink {
         this.host = host;
     }
 
-    /** The device's name on the host. A group's name would not fit into the 15 characters. */
+    /**
+     * The device's name on the host. It uses a checksum of the group's name, because device names are limited to 15
+     * characters.
+     */
     static String name(String group, String slot) {
         CRC32 sum = new CRC32();
         sum.update(group.getBytes(StandardCharsets.UTF_8));
@@ -156,7 +160,10 @@ final class HostLink {
                 call);
     }
 
-    /** @param routes the answers to {@code route get}, for each address first without and then with the NIC */
+    /**
+     * @param routes the results of {@code ip route get}. Each address has two: the normal lookup, then a lookup
+     *     restricted to the NIC
+     */
     private static Optional<Target> target(InetAddress address, String nic, String link, List<JsonNode> routes) {
         List<JsonNode> direct = routes.stream()
                 .map(answer -> answer.path(0))
@@ -175,7 +182,10 @@ final class HostLink {
         return Optional.of(new Target(address, source, used.path("table").asText("main"), routed));
     }
 
-    /** The source addresses to expect. A client on the host can also bind to another address of the NIC. */
+    /**
+     * The source addresses that the host's own clients may use. These include the NIC's other addresses, because a
+     * client can bind to any of them.
+     */
     private static Set<InetAddress> sources(Ip.Link nic, List<Target> targets) {
         Set<InetAddress> sources = new LinkedHashSet<>();
         for (Target target : targets) {
@@ -236,7 +246,7 @@ final class HostLink {
         return Cidr.literal(field, node.path(field).asText());
     }
 
-    /** Deletes the link with its routes. Starts no process if there is none. */
+    /** Deletes the link and its routes. Does not run {@code ip} if the link does not exist. */
     void remove(String group, String slot, Call call) throws HostException {
         String name = name(group, slot);
         if (exists(name, call)) {

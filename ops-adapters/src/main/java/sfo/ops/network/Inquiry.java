@@ -108,7 +108,7 @@ final class Inquiry implements AutoCloseable {
         echo(where, device, targets, 0, call);
     }
 
-    /** @param size the least size of each IP packet, in bytes */
+    /** @param size the minimum size of each IP packet, in bytes */
     void echo(Namespace where, Optional<String> device, Collection<InetAddress> targets, int size, Call call)
             throws HostException {
         for (boolean v6 : new boolean[] {false, true}) {
@@ -136,7 +136,10 @@ final class Inquiry implements AutoCloseable {
         }
     }
 
-    /** Why an address could not be probed, in which case its silence proves nothing; empty if it was probed. */
+    /**
+     * Why no probe could be sent to the address; empty if one was sent. Without a probe, a missing reply proves
+     * nothing.
+     */
     Optional<String> failure(InetAddress address) {
         boolean asked = sent.stream().anyMatch(q -> q.address().equals(address) && !broken.containsKey(q.by()));
         return asked ? Optional.empty() : Optional.of(failures.getOrDefault(address, "no probe was sent"));

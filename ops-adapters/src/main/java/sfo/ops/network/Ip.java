@@ -73,7 +73,8 @@ public final class Ip {
         }
 
         /**
-         * The source address for a probe: one in the target's network or link-local, otherwise the unspecified address.
+         * The source address for a probe. This is an address of the device that is in the target's network or is
+         * link-local. If there is none, it is the unspecified address.
          */
         public InetAddress senderFor(InetAddress target) {
             boolean v6 = target.getAddress().length == 16;

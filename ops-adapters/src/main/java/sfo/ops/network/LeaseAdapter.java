@@ -21,9 +21,9 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IsolationLease;
 
 /**
- * Enforces the isolation lease with one nftables netdev table per interface. Its ingress and egress chains drop every
- * frame unless a set contains the interface. That element has a timeout, so the kernel removes it unless {@link
- * LeaseElements} renews it.
+ * Enforces the isolation lease with one nftables netdev table per interface. The table's ingress and egress chains drop
+ * every frame unless the interface is in an nftables set. The set element has a timeout, so the kernel removes it
+ * unless {@link LeaseElements} renews it.
  */
 final class LeaseAdapter implements Adapter<IsolationLease> {
     private final Exec exec;
@@ -131,8 +131,8 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         if (host.call(() -> renew(group.interfaces(), nanos, runs), call)) {
             written.put(group.name(), nanos);
         } else if (!adopted.contains(group.name())) {
-            // Set each interface's lease separately, so that one missing interface does not leave an earlier agent's
-            // longer lease on another.
+            // The joint renewal fails if any interface is missing. Renew each one separately, so that none keeps a
+            // longer lease from an earlier agent process.
             for (FailoverInterface slot : group.interfaces()) {
                 host.call(() -> renew(List.of(slot), nanos, false), call);
             }
@@ -140,7 +140,10 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         adopted.add(group.name());
     }
 
-    /** Returns false if an interface or its table does not exist, as before the plan has created them. */
+    /**
+     * Renews the leases. Returns false if an interface or its table does not exist, for example because the plan has
+     * not created it yet.
+     */
     private static boolean renew(List<FailoverInterface> slots, long until, boolean running) throws HostException {
         Map<String, Integer> indexes = new HashMap<>();
         try {

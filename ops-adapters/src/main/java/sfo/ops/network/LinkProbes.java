@@ -20,14 +20,14 @@ import sfo.protocol.model.Nic;
 
 /** Finds the failover interfaces whose NIC does not connect this appliance to its clients. */
 public final class LinkProbes {
-    /** A NIC that has received nothing for this long is tested with the gateway. */
+    /** If a NIC has received nothing for this long, it is tested by probing the gateway. */
     private static final Duration SILENCE = Duration.ofSeconds(3);
     /** The delay before the next test, after the gateway has answered on an otherwise silent network. */
     private static final Duration RETEST = Duration.ofSeconds(5);
 
     /**
-     * How long a member stands by before it first tests a second MAC address. An appliance that owns the group resumes
-     * it within this time.
+     * How long a standby waits before it first tests whether its switch port accepts a second MAC address. The delay
+     * gives an appliance that owns the group time to resume serving first.
      */
     private static final Duration FIRST_MAC_TEST = Duration.ofSeconds(10);
     /** The interval at which the MAC test is repeated until it passes. */

@@ -15,7 +15,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
-/** Follows the kernel's link events, and caches the host's links between them. */
+/** Follows the kernel's link events, and caches the list of the host's links until the next event. */
 final class LinkWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LinkWatch.class);
     private static final Duration WAIT = Duration.ofSeconds(10);

@@ -149,8 +149,9 @@ public record Namespace(Optional<String> name) {
     }
 
     /**
-     * Moves the current thread into this namespace. Does nothing if the thread is there already, so that the agent's
-     * own namespace needs no privilege. An idle thread must not stay in a group's namespace, which it would keep alive.
+     * Moves the current thread into this namespace. Skips the system call if this is the agent's own namespace and the
+     * thread is already in it, so that this case needs no privilege. A thread must leave a group's namespace before it
+     * goes idle, or it would keep that namespace alive.
      */
     private void enter() throws HostException {
         if (name.isEmpty() && ProcFs.target(CURRENT).equals(OWN_ID)) {

@@ -58,7 +58,10 @@ final class Needs {
         return lacks;
     }
 
-    /** Whether the kernel has a kind of device. Creating one on loopback always fails, but the error gives the answer. */
+    /**
+     * Whether the kernel supports a kind of device. This tries to create such a device on loopback, which always fails,
+     * but the error shows whether the kernel knows the kind.
+     */
     boolean supports(String kind) throws HostException {
         if (supported.contains(kind)) {
             return true;

@@ -15,8 +15,8 @@ import sfo.protocol.model.ReasonCode;
 /** Finds what would keep an appliance's NICs from carrying a group's macvlans and ipvlans. */
 record NicFindings(Ip ip, Namespace host, SecondMac secondMac, Needs needs, GroupDefinition group, String appliance) {
     /**
-     * Returns the findings, each labelled with its interface. NICs that are missing, down, or ports of a bridge or bond
-     * are left to the host's survey.
+     * Returns the findings, each labelled with its interface. Skips NICs that are missing, down, or ports of a bridge
+     * or bond, because the host's survey reports those.
      */
     List<Reason> all(Call call) throws HostException {
         List<Reason> found = new ArrayList<>();

@@ -13,8 +13,8 @@ import sfo.protocol.model.Cidr;
 /** Lists the host's NICs, and decides whether each can be a spare NIC. */
 final class Nics {
     /**
-     * The kinds of device that come in pairs. Their reported parent is only the other end, and does not count as in
-     * use.
+     * The kinds of device that come in pairs. Such a device reports its peer as its parent, which does not mean that
+     * the peer is in use.
      */
     private static final Set<String> PAIRS = Set.of("veth");
 

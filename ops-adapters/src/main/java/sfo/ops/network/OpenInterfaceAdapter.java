@@ -117,8 +117,10 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
     }
 
     /**
-     * Sets up the host link. It is not in the facts, and its failure does not fail the step, because repairing an
-     * interface would interrupt all clients. The resets are repeated, so they reach the host's own old connections too.
+     * Sets up the host link, through which the appliance reaches its own failover addresses. The link is not part of
+     * the step's facts, and an error does not fail the step, because the resulting repair of the interface would
+     * interrupt all clients. The connection resets are repeated later, so they also reach the host's own old
+     * connections.
      */
     private void connectHost(OpenInterface resource, Call call) {
         String slot = resource.definition().slot();
@@ -165,7 +167,8 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
         Namespace group = Namespace.of(resource.group());
         String slot = resource.definition().slot();
         connectHost(resource, call);
-        // An ipvlan follows its NIC's MAC address, which a bond or bridge can change.
+        // Always read an ipvlan's MAC address again, so that the current one is announced. An ipvlan uses its NIC's
+        // address, which a bond or bridge can change.
         if (announcer.announces(group, slot)
                 && !ClosedInterfaceAdapter.nic(resource.definition(), resource.appliance())
                         .ipvlan()) {

@@ -12,8 +12,9 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
 /**
- * Detects a one-way partition, in which a peer answers no probe but may still serve clients. The peer's agent and
- * mirrors keep trying to reach this appliance: by IP, and by ARP once their neighbour entry expires.
+ * Detects a one-way partition, in which a peer answers no probe but may still serve clients. It listens for frames from
+ * the peer, whose agent and mirrors keep trying to reach this appliance: by IP, and by ARP once their neighbour entry
+ * expires.
  *
  * <p>IPv4 only. One thread per address waits on a socket that filters for that sender, and wakes at most once a second.
  */

@@ -14,7 +14,7 @@ public final class PathMtu {
 
     private PathMtu() {}
 
-    /** Describes the fault. Empty if full-sized pings are answered, or if no pings are. */
+    /** Describes the MTU fault, if the peer answers small pings but not full-sized ones. */
     public static Optional<String> fault(Exec exec, Namespace host, InetAddress peer, Call call) throws HostException {
         List<JsonNode> answers =
                 new Ip(exec).askAny(host, List.of("addr show", "route get " + peer.getHostAddress()), call);
@@ -24,7 +24,7 @@ public final class PathMtu {
         String device = answers.get(1).path(0).path("dev").asText();
         for (Ip.Link link : Ip.links(answers.get(0))) {
             int mtu = Math.min(link.mtu(), LARGEST_PACKET);
-            // The last ping rules out a link that came up between the first two.
+            // Repeat the full-sized ping, in case the first one failed only because the link was not up yet.
             if (link.name().equals(device)
                     && !answers(host, peer, mtu, call)
                     && answers(host, peer, 0, call)

@@ -80,7 +80,7 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         Namespace group = Namespace.of(resource.group()).needed();
         Ip.Link link = closed(ip, group, definition.slot(), call);
         if (link.up()) {
-            return; // Leave it alone, because it may already be serving clients.
+            return; // Leave the interface alone, because it may already be serving clients.
         }
         try {
             raise(ip, group, definition, resource.appliance(), link, call);
@@ -128,8 +128,9 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
         String slot = definition.slot();
         List<String> lines = new ArrayList<>();
         if (definition.addresses().stream().anyMatch(Cidr::isV6)) {
-            // The kernel drops the link-local address when the link goes down, and MLD reports need it.
-            // An ipvlan must not take the link-local address of its NIC, which has the same MAC address.
+            // Add a link-local address: MLD reports need one, and the kernel removes it when the link goes down. An
+            // ipvlan shares its NIC's MAC address, so use another MAC to avoid duplicating the NIC's link-local
+            // address.
             byte[] mac = (link.kind().equals("ipvlan")
                             ? Addresses.localMac(link.mac() + group + slot)
                             : new Mac(link.mac()))
@@ -204,8 +205,8 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
     }
 
     /**
-     * Verifies the link when a gateway is silent, because clients on the group's own network can be served without a
-     * router.
+     * Verifies the link by other means if a gateway does not answer. Clients on the group's own subnet can still be
+     * served without a router.
      */
     private void proveWithoutGateway(
             RaisedInterface resource,

@@ -96,7 +96,7 @@ public final class RawSocket implements AutoCloseable {
                 call);
     }
 
-    /** Signals incoming IPv4 or ARP frames from one IPv4 address. Each frame is truncated to one byte. */
+    /** A socket that reports incoming IPv4 or ARP frames from one IPv4 address. Each frame is truncated to one byte. */
     static RawSocket from(Namespace where, String device, int type, InetAddress sender, Call call)
             throws HostException {
         return where.call(
@@ -118,7 +118,7 @@ public final class RawSocket implements AutoCloseable {
                 call);
     }
 
-    /** ICMP (or ICMPv6) by way of the kernel's routes; {@code device} binds it to one device. */
+    /** An ICMP or ICMPv6 socket that follows the routing table. It is bound to {@code device}, if that is given. */
     static RawSocket icmp(Namespace where, boolean v6, Optional<String> device, Call call) throws HostException {
         return where.call(
                 () -> open(
@@ -134,7 +134,7 @@ public final class RawSocket implements AutoCloseable {
                 call);
     }
 
-    /** Whole IP packets, sent by way of the kernel's routes. */
+    /** A socket that sends complete IP packets, following the routing table. */
     static RawSocket packets(Namespace where, boolean v6, Call call) throws HostException {
         return where.call(
                 () -> open(v6 ? Libc.AF_INET6 : Libc.AF_INET, Libc.IPPROTO_RAW, "IP packets", socket -> {}), call);
@@ -199,7 +199,7 @@ public final class RawSocket implements AutoCloseable {
         }
     }
 
-    /** Sends a frame on the device that it is bound to. */
+    /** Sends a frame on the device that this socket is bound to. */
     void send(byte[] frame) throws HostException {
         send(frame, new byte[0]);
     }

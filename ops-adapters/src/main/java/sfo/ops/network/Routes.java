@@ -14,8 +14,9 @@ import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.Route;
 
 /**
- * The routes of a failover interface, as lines for {@code ip -batch}. Each slot after the first has its own routing
- * table, selected by source address, so that replies leave through the interface that received the request.
+ * The routes of a failover interface, as lines for {@code ip -batch}. Each interface (slot) of a group except the first
+ * has its own routing table, selected by source address, so that replies leave through the interface that received the
+ * request.
  */
 final class Routes {
     private Routes() {}
@@ -49,7 +50,7 @@ final class Routes {
         return lines;
     }
 
-    /** Adds the rules that lead to a slot's own table; none for the first slot. */
+    /** Adds the policy rules that select the interface's own routing table. The first interface needs no rules. */
     static void addRules(Ip ip, Namespace group, FailoverInterface definition, Call call) throws HostException {
         int number = number(definition.slot());
         for (InetAddress gateway : number == 0 ? List.<InetAddress>of() : definition.gateways()) {

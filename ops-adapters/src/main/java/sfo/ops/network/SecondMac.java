@@ -21,9 +21,9 @@ import sfo.protocol.model.Nic;
 /**
  * Tests whether a NIC's switch port passes a second MAC address in both directions.
  *
- * <p>A standby must not use the failover MAC, because the switch would send it the clients' traffic. A physical NIC has
- * one fixed test address instead, so port security counts at most one more. The probes claim no IP address of any host,
- * and the test creates no device.
+ * <p>A standby must not test with the failover MAC, because the switch would then send it the clients' traffic. Each
+ * physical NIC uses one fixed test address instead, so the switch's port security sees at most one additional address.
+ * The probes do not claim any host's IP address, and the test creates no device.
  */
 final class SecondMac {
     private static final Inquiry.Rhythm RHYTHM = new Inquiry.Rhythm(List.of(0, 50, 150, 300, 500), 700);
@@ -81,7 +81,8 @@ final class SecondMac {
     }
 
     private Result probe(FailoverInterface slot, Ip.Link nic, Call call) throws HostException {
-        // Gateways come first, because a guest on a local bridge answers without passing the port.
+        // Prefer the gateways, because a virtual machine on a local bridge answers without going through the switch
+        // port.
         Set<InetAddress> targets = answering(nic, slot.gateways(), call);
         if (targets.isEmpty()) {
             Set<InetAddress> others = ports.neighbours(slot, call);
@@ -132,9 +133,9 @@ final class SecondMac {
     }
 
     /**
-     * The MAC address for the test. A virtual NIC gets a new one each time, because a switch that has stopped learning
-     * still delivers to an address from an earlier test. That is safe because a virtual switch only drops frames, and
-     * does not disable the port.
+     * The MAC address for the test. A virtual NIC gets a new address each time, because a switch that has stopped
+     * learning still delivers to an address from an earlier test. Using many addresses is safe there, because a virtual
+     * switch only drops frames and does not disable the port.
      */
     static Mac testAddress(Ip.Link nic) {
         Mac fixed = Addresses.localMac("test " + nic.mac());

@@ -18,8 +18,9 @@ import sfo.protocol.plan.Resource.FreeAddress;
 /**
  * Gives a whole NIC to a group, and later restores its name, MAC, addresses, settings and state.
  *
- * <p>Moving a NIC into a namespace takes its link down, and the switch port may then block for 30 s. So the NIC stays on
- * the host and gets a macvlan if its port is known to pass a second MAC address. Otherwise it moves.
+ * <p>Moving a NIC into a namespace takes its link down, and the switch port may then block for 30 s. So if the port is
+ * known to pass a second MAC address, the NIC stays on the host and the group gets a macvlan on it. Otherwise the NIC
+ * moves into the group's namespace.
  */
 final class SpareNic {
     private static final String ON_HOST = "host";

@@ -22,20 +22,24 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 
 /**
- * Waits for switch ports to forward. With spanning tree, a port that is not an edge port drops all frames for 30 s after
- * link-up. Until it forwards, silence proves neither that an address is free nor that a gateway is down.
+ * Waits for switch ports to forward. With spanning tree, a port that is not an edge port drops all frames for 30 s
+ * after link-up. During that time, an unanswered probe does not prove that an address is free or that a gateway is
+ * down.
  */
 final class SwitchPorts {
     private static final Logger LOG = LoggerFactory.getLogger(SwitchPorts.class);
 
-    /** Twice the default forward delay of IEEE 802.1D, and time to negotiate the link and a trunk or bond. */
+    /** Twice the default forward delay of IEEE 802.1D, plus time to negotiate the link and a trunk or bond. */
     private static final Duration FORWARD_DELAY = Duration.ofSeconds(45);
 
     private static final int MOST_NEIGHBOURS = 16;
 
     private final Ip ip;
     private final Namespace host;
-    /** When each device gained carrier, by index, unless its port has forwarded since. */
+    /**
+     * When each device gained carrier, by device index. An entry is removed after the wait for its switch port, or when
+     * the forward delay is over.
+     */
     private final Map<Integer, Long> linkUps = new ConcurrentHashMap<>();
 
     SwitchPorts(Ip ip, Namespace host) {
@@ -62,12 +66,12 @@ final class SwitchPorts {
         }
     }
 
-    /** Whether the NIC's port may not be forwarding yet. */
+    /** Whether the NIC's switch port might still be blocking. */
     boolean mayBlock(FailoverInterface slot, String device, Call call) throws HostException {
         return !recent(slot, device, call).isEmpty();
     }
 
-    /** The indexes of the NIC and the devices below it that have just come up. */
+    /** Among the NIC and its underlying devices, the indexes of those that have just gained carrier. */
     private List<Integer> recent(FailoverInterface slot, String device, Call call) throws HostException {
         forgetOld();
         // Do not wait if there is no gateway, because no other host is certain to answer once the port forwards.
@@ -92,7 +96,7 @@ final class SwitchPorts {
     /**
      * If a NIC of the host has just come up, waits until a neighbour answers or the forward delay is over.
      *
-     * @return the call, whose deadline does not count the wait
+     * @return the call, with its deadline extended by the time spent waiting
      */
     Call awaitForwarding(FailoverInterface slot, String device, Call call) throws HostException {
         List<Integer> recent = recent(slot, device, call);
@@ -116,7 +120,8 @@ final class SwitchPorts {
         long began = System.nanoTime();
         try (Inquiry inquiry = new Inquiry()) {
             Map<InetAddress, InetAddress> senders = new LinkedHashMap<>();
-            // On a bridge, probe only the gateways, because a local guest answers while the uplink still blocks.
+            // On a bridge, probe only the gateways, because a local virtual machine answers while the uplink still
+            // blocks.
             Collection<InetAddress> targets = link.kind().equals("bridge") ? slot.gateways() : neighbours(slot, call);
             targets.forEach(to -> senders.put(to, link.senderFor(to)));
             inquiry.neighbours(where, link, senders, call);

@@ -77,7 +77,10 @@ final class WireProbe implements LifeProbe {
 
     private static final Way NONE = new Way(Optional.empty(), false, false);
 
-    /** Looks up all routes with one process, because a second would use much of the probe's time. */
+    /**
+     * Looks up all routes with a single {@code ip} process, because starting another would use much of the probe's
+     * time.
+     */
     private Map<InetAddress, Way> ways(List<InetAddress> addresses, Optional<String> device, Call call)
             throws HostException {
         List<String> questions = new ArrayList<>(List.of("addr show"));

@@ -25,11 +25,11 @@ import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Invalid;
 
 /**
- * Keeps the host itself from using failover addresses. The rules are loaded, stored for {@code sfo-gate.service}, and
- * loaded again when something else changes them. They stay in place when the agent stops.
+ * Keeps the host itself from using failover addresses. This class loads the nftables rules, stores them for
+ * {@code sfo-gate.service}, and reloads them if another program changes them. They stay in place when the agent stops.
  *
- * <p>An address that the host already uses is not added until the host gives it up. Otherwise a mistyped failover address
- * could cut an appliance off the network, and would hide it from the duplicate-address check.
+ * <p>An address that the host already uses is gated only after the host gives it up. Otherwise a mistyped failover
+ * address could cut an appliance off the network, and the duplicate-address check would miss the conflict.
  */
 public final class AddressGate implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AddressGate.class);
@@ -53,10 +53,10 @@ public final class AddressGate implements AutoCloseable {
     private record Loaded(Set<InetAddress> addresses, String listing) {}
 
     /**
-     * The result of one pass.
+     * The result of one update.
      *
      * @param gated the addresses whose rules are loaded and stored
-     * @param problem why others are not; empty if there are none
+     * @param problem why the remaining addresses are not gated; empty if all are gated
      */
     record State(Set<InetAddress> gated, String problem) {}
 

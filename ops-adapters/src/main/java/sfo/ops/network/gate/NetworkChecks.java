@@ -57,8 +57,8 @@ public final class NetworkChecks {
         List<Reason> found = new ArrayList<>();
         for (FailoverInterface slot : group.interfaces()) {
             for (Cidr address : slot.addresses()) {
-                // If the gate reports no problem, an ungated address belongs to a definition that has not arrived here
-                // yet.
+                // Warn only if the gate reports a problem. Otherwise an ungated address just means that the group's new
+                // definition has not arrived here yet.
                 if (!state.problem().isEmpty()
                         && !state.gated().contains(address.address())
                         && !hasManualGate(address, call)) {

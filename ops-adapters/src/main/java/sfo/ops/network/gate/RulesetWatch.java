@@ -52,7 +52,7 @@ final class RulesetWatch implements AutoCloseable {
                     }
                 }
             } catch (HostException e) {
-                // Reloading a large ruleset can overflow the socket's buffer.
+                // This can happen when the reload of a large ruleset overflows the socket's buffer.
                 LOG.warn("cannot follow nftables events, retrying: {}", e.getMessage());
                 listener.run();
                 LockSupport.parkNanos(WAIT.toNanos());

@@ -12,8 +12,8 @@ import sfo.ops.volume.nbd.GenericNetlink.Attributes;
 import sfo.ops.volume.nbd.KernelSocket;
 
 /**
- * Renews the elements of a group's lease in one nf_tables transaction, over netlink. A renewal must not wait for a new
- * process on a busy host. See linux/netfilter/nf_tables.h.
+ * Renews the set elements of a group's lease in one nf_tables transaction. It uses netlink instead of running nft,
+ * because a busy host could be slow to start a process. See linux/netfilter/nf_tables.h.
  */
 public final class LeaseElements {
     private static final String SET = "open";
@@ -49,12 +49,13 @@ public final class LeaseElements {
     }
 
     /**
-     * Renews the lease. Call in the group's network namespace. Returns false, with nothing changed, if a table is
+     * Renews the lease. Call this in the group's network namespace. Returns false, with nothing changed, if a table is
      * missing.
      *
      * @param slots the index of each interface, by its name
-     * @param until by the monotonic clock
-     * @param running whether the elements must still exist, so that a late renewal revives nothing
+     * @param until the end of the lease, on the monotonic clock
+     * @param running true to require that the elements still exist, so that a late renewal cannot revive an expired
+     *     lease
      */
     public static boolean renew(Map<String, Integer> slots, long until, boolean running) throws HostException {
         try (KernelSocket socket = KernelSocket.netfilter()) {

@@ -56,7 +56,7 @@ public final class Frames {
         return new byte[][] {icmp6(mac, ip, ALL_NODES, body.array())};
     }
 
-    /** The owner that an ARP packet or a neighbour advertisement names, if the frame is one. */
+    /** The IP and MAC address that an ARP packet or neighbour advertisement claims; empty for any other frame. */
     public static Optional<Owner> owner(byte[] frame) {
         if (frame.length < ETHERNET + 28) {
             return Optional.empty();
@@ -92,7 +92,10 @@ public final class Frames {
         return packet;
     }
 
-    /** The sequence number, if {@code packet} (as a raw ICMP socket gets it: IPv4 with its header) replies to our echo. */
+    /**
+     * The sequence number, if {@code packet} is a reply to our echo request. The packet comes from a raw ICMP socket,
+     * so for IPv4 it includes the IP header.
+     */
     public static OptionalInt echoReply(boolean v6, byte[] packet, int id) {
         int start = v6 || packet.length == 0 ? 0 : (packet[0] & 0x0f) * 4;
         if (packet.length < start + 8 || (packet[start] & 0xff) != (v6 ? 129 : 0) || get16(packet, start + 4) != id) {
