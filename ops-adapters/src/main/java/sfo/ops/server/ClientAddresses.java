@@ -9,7 +9,10 @@ import sfo.protocol.model.Invalid;
 public final class ClientAddresses {
     private ClientAddresses() {}
 
-    /** Whether the entry is this address, or a network that contains it. Empty if either is something else, such as a name. */
+    /**
+     * Whether the entry is this address, or a network that contains it. Empty if either argument is not numeric, for
+     * example a host name.
+     */
     public static Optional<Boolean> covers(String entry, String address) {
         try {
             return Optional.of((entry.contains("/") ? Cidr.parse(entry) : single(entry)).contains(single(address)));

@@ -18,8 +18,9 @@ import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 
 /**
- * Tells {@link Preload#SYNC_CHANGES} in which directories it leaves flushing to the clients. The rules are comments in the
- * server's configuration, so that they are compared and rolled back with it. {@code flush-rules.h} reads a copy.
+ * Tells the {@link Preload#SYNC_CHANGES} library which directories are exempt from flushing every change. The rules are
+ * stored as comments in the server's configuration, so that they are compared and rolled back with it. The library
+ * reads them from a separate file; see {@code flush-rules.h}.
  */
 public final class FlushRules {
     private static final String FILE = "flush-rules";
@@ -29,7 +30,7 @@ public final class FlushRules {
 
     private FlushRules() {}
 
-    /** @param settings empty in a plan of version 0.1.0 */
+    /** @param settings empty if release 0.1.0 made the plan */
     public static boolean needLibrary(Optional<ServerSettings> settings, List<Share> shares) {
         return settings.filter(group -> !group.relaxed()
                         || shares.stream().anyMatch(share -> Durability.of(share, group) == Durability.STRICT))
@@ -79,8 +80,8 @@ public final class FlushRules {
     }
 
     /**
-     * Before a change of the rules, makes the server flush every change, and syncs the volumes that may have unflushed
-     * changes. No share is then less durable during the change than before or after it.
+     * Prepares for new rules: makes the server flush everything, and syncs the volumes that may have unflushed changes.
+     * This keeps every share at least as durable during the switch as under the old or the new rules.
      */
     public static void suspend(
             Exec exec, Server server, String loaded, String config, Collection<String> mounts, Call call)
@@ -99,7 +100,7 @@ public final class FlushRules {
         }
     }
 
-    /** Applies the configuration's rules to a running server, from its next change on. */
+    /** Applies the configuration's rules to a running server. They take effect with the next file change. */
     public static void update(Server server, String config) throws HostException {
         if (Files.exists(server.file(FILE))) {
             install(server, config);
@@ -133,7 +134,10 @@ public final class FlushRules {
                 .toList();
     }
 
-    /** The path as the kernel reports it for an open file. A rollback may name a directory that no longer exists. */
+    /**
+     * The path with symbolic links resolved, as the kernel reports it for an open file. Tolerates a missing directory,
+     * because a rollback may name one that no longer exists.
+     */
     private static Path resolved(Path directory) throws HostException {
         Path parent = directory.getParent();
         try {

@@ -51,14 +51,15 @@ public final class GroupServers {
     private static final Duration POLL = Duration.ofMillis(8);
 
     private static final Duration CONNECT = Duration.ofMillis(100);
-    /** Holds the ID of the server's main process; see {@code private-view.sh}. */
+    /** The file that holds the ID of the server's main process; see {@code private-view.sh}. */
     private static final String BEGUN = "begun";
 
     /**
      * One server of one group.
      *
      * @param folder its runtime directory, which is removed when it stops
-     * @param mark the source of its private {@code /run}, unique on this host
+     * @param mark the marker that identifies the server on this host; it is the mount source of the private
+     *     {@code /run}
      */
     public record Server(String group, String kind, Path folder, String mark) {
         String unit() {
@@ -89,7 +90,7 @@ public final class GroupServers {
         this.runDir = runDir.toAbsolutePath().normalize();
     }
 
-    /** @param kind {@code smb} or {@code nfs}; at most one server of a kind in a group */
+    /** @param kind such as {@code smb}, {@code nfs} or {@code iscsi}; a group has at most one server of each kind */
     public Server server(String group, String kind) {
         Names.name("group", group);
         Path folder = runDir.resolve("servers").resolve(group).resolve(kind);
@@ -110,9 +111,9 @@ public final class GroupServers {
     }
 
     /**
-     * Starts a server once its port is free, without waiting for it to listen. The kernel closes a process's sockets
-     * only after the process has left its mount namespace, so the port of a server that was just stopped can still
-     * accept connections.
+     * Waits until the port is free and starts the server, without waiting for it to listen. A server that was just
+     * stopped can still hold the port, because the kernel closes an exiting process's sockets only after the process
+     * has left its mount namespace.
      */
     public void start(Server server, int port, List<String> command, List<Path> keep, Call call) throws HostException {
         requireNamespace(server);
@@ -131,10 +132,11 @@ public final class GroupServers {
     }
 
     /**
-     * Starts the server's command. Returns before it serves, but not before {@link #stop} can find its processes.
+     * Starts the server's command, and returns as soon as {@link #stop} could find its processes. The server might not
+     * be ready yet.
      *
-     * @param keep the directories that it must see; other mounts are hidden, so that it cannot keep another group's
-     *     volume busy
+     * @param keep the directories that the server must see. Other mounts are hidden, so that it cannot keep another
+     *     group's volume busy
      */
     public void start(Server server, List<String> command, List<Path> keep, Call call) throws HostException {
         List<String> argv = inView(server, command, keep);
@@ -206,9 +208,10 @@ public final class GroupServers {
         unit.addAll(List.of("--property=StandardOutput=append:" + log, "--property=StandardError=append:" + log));
         // The default limit is a few thousand tasks, and tgtd needs eight for each LUN.
         unit.add("--property=TasksMax=infinity");
-        // By default, systemd stops the whole server when the kernel kills one client's process for lack of memory.
+        // Keep running if the OOM killer ends one client's process. By default, systemd would stop the whole server.
         unit.add("--property=OOMPolicy=continue");
-        // Units stop in reverse order. At a system shutdown, the agent closes the address before the server stops.
+        // Units stop in reverse order. So at a system shutdown, the agent takes the failover address down before the
+        // server stops.
         unit.add("--property=Before=sfo-agent.service");
         // Keep needrestart from restarting the unit. Only the agent can start a server with its targets and its
         // clients' state.
@@ -340,8 +343,8 @@ public final class GroupServers {
     private static boolean isInView(Server server, Path task, Map<Path, Boolean> views) {
         try {
             Path view = Files.readSymbolicLink(task.resolve("ns/mnt"));
-            // Cache only negative results. Namespace IDs are reused, so check the marker of any process that may be
-            // killed.
+            // Cache only negative results. Namespace IDs are reused, so a stale positive result could get the wrong
+            // process killed.
             boolean marked = views.getOrDefault(view, true) && hasMark(server, task, view);
             views.putIfAbsent(view, marked);
             return marked;
@@ -418,7 +421,8 @@ public final class GroupServers {
                             return port;
                         },
                         call);
-        // Watch from outside the namespace, because the waiting thread would keep it alive.
+        // Start watching from outside the network namespace, because a watcher thread inside would keep the namespace
+        // alive.
         watch(server, found(server));
     }
 
@@ -429,8 +433,8 @@ public final class GroupServers {
     }
 
     /**
-     * Waits beyond the deadline for as long as the server's main process is working, as it is on an overloaded host.
-     * Returns the call with which to continue.
+     * Runs the wait, and extends its deadline while the server's main process is still busy, as on an overloaded host.
+     * Returns the call to use afterwards, which may have a later deadline.
      */
     public Call whileBusy(Server server, Call call, Wait wait) throws HostException {
         long giveUpAt = System.nanoTime() + LONGEST_START.toNanos();
@@ -475,14 +479,14 @@ public final class GroupServers {
     /**
      * Waits for a server that is starting or reloading.
      *
-     * @param goal completes "waiting for the server to"
+     * @param goal the text that follows "waiting for the server to" in error messages
      * @throws HostException quoting the server's logs, as soon as its main process exits or when the time runs out
      */
     public void await(Server server, Supplier<String> goal, Condition condition, Call call) throws HostException {
         long patience = System.nanoTime() + START.toNanos();
         while (!condition.holds()) {
-            // Also look for any process of the server. No main process is recorded if the command has not begun yet, or
-            // if an earlier release started it.
+            // Also treat the server as exited if it still has no process after the start timeout. hasExited() needs the
+            // main process ID, which is not recorded if the command has not begun or an earlier release started it.
             if (hasExited(server)
                     || (System.nanoTime() > patience && found(server).isEmpty())) {
                 throw new HostException(server.unit() + " exited before it could " + goal.get() + ": "

@@ -48,8 +48,9 @@ public enum Preload {
     }
 
     /**
-     * Stops a server that has just started without {@link #SYNC_CHANGES}. The dynamic linker only warns about a library that
-     * it cannot load, and ignores it when a security module confines the server.
+     * Stops a newly started server and throws if it did not load {@link #SYNC_CHANGES}. The server would otherwise run
+     * without the library: the dynamic linker only warns if loading fails, and skips preloading if a security module
+     * confines the server.
      */
     public static void requireSynced(GroupServers servers, Server server, Call call) throws HostException {
         if (!SYNC_CHANGES.isLoadedIn(servers, server)) {
@@ -62,7 +63,7 @@ public enum Preload {
         }
     }
 
-    /** Whether a process of the server has this library. */
+    /** Whether any process of the server has loaded this library. */
     public boolean isLoadedIn(GroupServers servers, Server server) throws HostException {
         for (ProcessHandle process : servers.processes(server)) {
             try {

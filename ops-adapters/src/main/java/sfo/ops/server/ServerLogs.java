@@ -23,8 +23,8 @@ public final class ServerLogs {
     private static final int LINE_LENGTH = 400;
 
     /**
-     * Patterns for log lines, most severe first. The last lines are less useful, because servers log a backtrace or
-     * their shutdown after the cause.
+     * Patterns that select the log lines to quote, most severe first. Quoting the end of a log would be less useful,
+     * because servers log a backtrace or shutdown messages after the cause.
      */
     private static final List<Pattern> SEVERITIES = List.of(
             Pattern.compile(":FATAL :|\\bPANIC\\b"),
@@ -46,7 +46,10 @@ public final class ServerLogs {
         return quotes.isEmpty() ? "the server logged nothing" : String.join("; ", quotes);
     }
 
-    /** Appends a unique line for {@link #since}. An offset would not do, because a long log loses its beginning. */
+    /**
+     * Appends a unique marker line for {@link #since}. A file offset would not work, because the beginning of a long
+     * log is cut off.
+     */
     public static String mark(Path log) throws HostException {
         String mark = "sfo: request " + UUID.randomUUID() + "\n";
         try {

@@ -21,10 +21,11 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.SystemdUnit;
 
 /**
- * Runs one of the user's systemd units in a group's network namespace, by a drop-in file that a reboot removes. A unit
- * without that file was not started by the agent, and is never stopped by it.
+ * Runs one of the user's systemd units in a group's network namespace, using a drop-in file that a reboot removes. The
+ * agent never stops a unit that lacks this file, because it did not start that unit.
  *
- * <p>Facts: {@code running} is yes, broken, held (by a restore) or due (after it).
+ * <p>Facts: {@code running} is yes, broken, held (the start waits for a restore) or due (the restore has ended and the
+ * unit can start).
  */
 public final class UnitAdapter implements Adapter<SystemdUnit> {
     private static final Set<String> STOPPED = Set.of("inactive", "failed");
@@ -64,7 +65,7 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
         return runtimeUnits.resolve(unit + ".d").resolve("50-simple-failover.conf");
     }
 
-    /** Exists while the unit's start is postponed. systemd ignores it. */
+    /** A marker file that exists while the unit's start is postponed. systemd ignores the file. */
     private Path postponed(String unit) {
         return dropIn(unit).resolveSibling("simple-failover.postponed");
     }
@@ -119,7 +120,9 @@ public final class UnitAdapter implements Adapter<SystemdUnit> {
         return Optional.of(ReasonCode.UNIT_UNUSABLE.blocks("unit " + unit + " on " + appliance + " " + why, remedy));
     }
 
-    /** A finding if the unit waits for a restore. Unlike an {@link #outage}, that does not prevent a move. */
+    /**
+     * A finding if the unit is waiting for a restore. Unlike an {@link #outage}, this finding does not prevent a move.
+     */
     public Optional<Reason> waiting(String group, String unit) throws HostException {
         return Files.exists(postponed(unit)) ? restores.holdingBack(group, unit) : Optional.empty();
     }

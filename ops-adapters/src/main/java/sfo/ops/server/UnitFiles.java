@@ -13,7 +13,10 @@ import sfo.ops.exec.Exec;
 public final class UnitFiles {
     private static final Pattern REQUIRED = Pattern.compile(
             "(?m)^(?:ExecStart\\w*=\\{ path=(/.*?) ; .* ; ignore_errors=no|EnvironmentFiles=(/[^*?\\[\\n]*) \\(ignore_errors=no)");
-    /** Matches the settings with which a unit has its own view of the file system, or may create files as it starts. */
+    /**
+     * Matches the settings that make a unit's files impossible to check: a private view of the file system, or an
+     * ExecStartPre command that may create the files.
+     */
     private static final Pattern UNKNOWABLE = Pattern.compile("(?m)^(Root\\w+|Bind\\w+|ExecStartPre)=.");
 
     private UnitFiles() {}

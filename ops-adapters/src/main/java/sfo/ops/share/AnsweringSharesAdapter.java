@@ -78,8 +78,8 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
         Map<String, String> silent = silent(resource, resource.shares(), call);
         while (!silent.isEmpty()) {
             if (silent.size() < left) {
-                // More shares have answered, so allow more time. On an overloaded host, one late answer ends a round,
-                // and the next round probes the remaining shares.
+                // More shares have answered, so allow more time. On an overloaded host, a single timeout ends a round
+                // of probes, so it can take several rounds to reach all shares.
                 left = silent.size();
                 giveUpAt = System.nanoTime() + RETRY_WINDOW.toNanos();
                 current = Call.of(call.tag(), limit);

@@ -14,12 +14,12 @@ import java.util.Map;
 import sfo.ops.api.HostException;
 
 /**
- * Finds host configuration that would mount or serve a group's resources at boot: fstab entries; configuration lines
- * of Samba, NFS-Ganesha, tgt, the kernel NFS server and DRBD, if that service is enabled; and ZFS pools that a cache
- * file, a unit or a scan of all disks would import.
+ * Finds host configuration that would mount or serve a group's resources at boot. It checks fstab, and the
+ * configuration of Samba, NFS-Ganesha, tgt, the kernel NFS server and DRBD if those services are enabled. It also finds
+ * ZFS pools that would be imported by a cache file, a unit or a scan of all disks.
  *
- * <p>Shares that the surviving appliance serves with its own services do not conflict, because the group's servers
- * have their own namespace. This class only reads files.
+ * <p>The host's own shares of other storage are no conflict, because the group's servers run in a separate namespace.
+ * This class only reads files.
  */
 public final class StartedAtBoot {
     /** A service's systemd units or init scripts, and its configuration files. */
@@ -47,11 +47,13 @@ public final class StartedAtBoot {
     }
 
     /**
-     * Returns each conflict as {@code file:line: text}, followed for a service by {@code (smbd starts at boot: LINK)}.
+     * Returns each conflict as {@code file:line: text}. A service's conflict also has a suffix such as
+     * {@code (smbd starts at boot: LINK)}.
      *
      * @param travels the group's volumes, devices, DRBD resources and mount points; a path also matches everything
      *     below it
-     * @param pools the group's ZFS pools with their local backings; a scan at boot finds backings below /dev
+     * @param pools the local backing device or file of each of the group's ZFS pools. A scan at boot would find those
+     *     below /dev
      */
     public List<String> lines(List<String> travels, Map<String, String> pools) throws HostException {
         List<String> names = new ArrayList<>(travels);

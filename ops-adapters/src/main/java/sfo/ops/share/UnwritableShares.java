@@ -17,7 +17,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
 
-/** Finds the writable shares whose directory no client can write to. */
+/** Finds the shares that are configured as writable, but whose directory permissions let no client write. */
 public final class UnwritableShares {
     private static final int WRITABLE_BY_OTHERS = 0022;
     private static final int SHOWN = 5;

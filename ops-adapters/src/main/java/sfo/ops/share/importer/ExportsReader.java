@@ -27,7 +27,9 @@ final class ExportsReader {
     private static final Set<String> IMPLIED_OPTIONS =
             Set.of("", "sync", "no_subtree_check", "wdelay", "no_wdelay", "hide");
 
-    /** Options that can be dropped without admitting more clients. exportfs rejects an option that it does not know. */
+    /**
+     * Options that can be dropped without admitting more clients. An unknown option is refused, as it is by exportfs.
+     */
     private static final Pattern DROPPED = Pattern.compile(
             "async|nohide|(no)?crossmnt|subtree_check|(in)?secure_locks|(no_)?auth_nlm|nordirplus|(no_)?pnfs"
                     + "|security_label|(mp|mountpoint)(=.*)?|(fsid|replicas|reexport)=.+");
@@ -159,7 +161,7 @@ final class ExportsReader {
         return grants;
     }
 
-    /** The option that keeps out a client without Kerberos and TLS. */
+    /** The option, if any, that requires this client to use Kerberos or TLS. */
     private static Optional<String> kerberosOrTls(Client client, String own) {
         if (client.host().startsWith("gss/")) {
             return Optional.of(client.host());
@@ -258,9 +260,9 @@ final class ExportsReader {
     }
 
     /**
-     * The options that apply to clients without Kerberos. A security flavor inherits the options that precede the
-     * {@code sec=} that names it. Later access options apply only to the flavors named by the most recent {@code sec=}
-     * in the same list.
+     * The options that apply to clients without Kerberos (the "sys" security flavor). When {@code sec=} names a flavor,
+     * that flavor starts with the options written so far. Access options after a {@code sec=} apply only to the flavors
+     * that it names, until the next {@code sec=} or the end of the list.
      */
     private static List<String> forAuthSys(String defaults, String own) {
         List<String> options = new ArrayList<>();

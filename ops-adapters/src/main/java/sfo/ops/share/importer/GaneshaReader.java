@@ -26,7 +26,7 @@ final class GaneshaReader {
     private static final Set<String> FIELDS = Set.of(
             "access_type", "clients", "export_id", "filesystem_id", "path", "protocols", "pseudo", "sectype", "tag");
 
-    /** Settings that deny no access. Any other setting might. */
+    /** Settings that are safe to drop, because they never restrict access. Any other setting might restrict it. */
     private static final Set<String> HARMLESS = Set.of(
             "attr_expiration_time",
             "delegations",
@@ -37,7 +37,10 @@ final class GaneshaReader {
             "trust_readdir_negative_cache",
             "usecookieverifier");
 
-    /** Values at which a restricting setting is at least as permissive as the group's server. */
+    /**
+     * Settings that can restrict access, each with a pattern of the values that are safe to drop. With these values,
+     * the original server is at least as permissive as the group's server.
+     */
     private static final Map<String, String> UNRESTRICTED = Map.of(
             "transports",
             ".*tcp.*",
@@ -119,7 +122,7 @@ final class GaneshaReader {
         return items;
     }
 
-    /** An export that only holds the paths to other exports, and has no files. */
+    /** Whether the export is a pseudo file system, which has no files and only leads to other exports. */
     private static boolean isPseudoRoot(Block export) {
         return export.blocks("fsal").stream()
                 .flatMap(fsal -> fsal.values().getOrDefault("name", List.of()).stream())
@@ -130,7 +133,9 @@ final class GaneshaReader {
         return blocks.getOrDefault(name, List.of());
     }
 
-    /** The blocks' values on top of the inherited ones. Only {@code Clients} may be repeated with another value. */
+    /**
+     * Merges the blocks' values over the inherited ones. Only {@code Clients} may appear twice with different values.
+     */
     private static Map<String, String> values(List<Block> blocks, Map<String, String> inherited) {
         Map<String, String> all = new TreeMap<>();
         for (Block block : blocks) {
@@ -180,7 +185,9 @@ final class GaneshaReader {
         }
     }
 
-    /** The paths by which the original server is mounted; an empty text if there is none for that version. */
+    /**
+     * The paths that clients mount on the original server. A path is empty if the export has none for that NFS version.
+     */
     private record MountPaths(String v3, String v4) {
         Map<String, String> options(List<NfsGrant> grants) {
             Set<String> versions = grants.stream()
@@ -219,8 +226,8 @@ final class GaneshaReader {
     }
 
     /**
-     * The grants, in the order in which Ganesha matches clients: as written, then the export's own settings for all
-     * others.
+     * The grants, in the order in which Ganesha matches them: the CLIENT blocks as written, then the export's own
+     * settings for all other clients.
      */
     private List<NfsGrant> grants(
             Block export, Map<String, String> inherited, MountPaths mounted, List<String> warnings) {

@@ -61,7 +61,7 @@ final class GaneshaSource {
         return root;
     }
 
-    /** The targets of the directives that could not be followed. */
+    /** The files, directories and URLs that were included but could not be read. */
     List<String> unread() {
         return unread;
     }

@@ -48,7 +48,7 @@ record NfsGrant(String client, Map<String, String> options, List<String> lost) {
     /**
      * The share for an export. Settings that all clients have in common become options of the share.
      *
-     * @param grants the first that matches a client applies; at least one admits somebody
+     * @param grants in matching order, where the first match applies. At least one grant must allow access
      * @param mountPaths the options of {@link NfsExport} for the paths that clients mount
      * @throws Invalid if a client is malformed, or clients differ in a setting that cannot be set per client
      */
@@ -100,7 +100,10 @@ record NfsGrant(String client, Map<String, String> options, List<String> lost) {
         return common;
     }
 
-    /** The client rules, omitting those that can never apply and denials that no later rule would override. */
+    /**
+     * The client rules. Omits rules that can never apply, and keeps a denial only if a later rule could otherwise admit
+     * the client.
+     */
     private static List<NfsClient> rules(List<NfsGrant> grants, Set<String> common, List<String> warnings) {
         Map<String, NfsClient> byHost = new LinkedHashMap<>();
         for (NfsGrant grant : grants) {

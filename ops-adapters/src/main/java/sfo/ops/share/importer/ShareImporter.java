@@ -33,8 +33,8 @@ public final class ShareImporter {
     }
 
     /**
-     * Reads files together, so that the defaults in one apply to the shares in another. A file that another one
-     * includes is read only at that position.
+     * Reads files together, so that the defaults in one file apply to the shares in another. If a listed file is also
+     * included by another file, it is read only where it is included.
      *
      * @throws Invalid if a file is unreadable, malformed or of an unknown format, or the files' defaults conflict
      * @throws HostException if testparm is missing or times out
@@ -83,7 +83,7 @@ public final class ShareImporter {
         return items;
     }
 
-    /** The refusal of a share because of a restriction that cannot be imported. */
+    /** The error for a share that has a restriction which cannot be imported. */
     static Invalid unsupported(String key, String value, String consequence) {
         return new Invalid(
                 key,

@@ -57,7 +57,9 @@ final class SmbConfReader {
         return items;
     }
 
-    /** Groups the files by the [global] section that applies to them, which comes first in each group. */
+    /**
+     * Groups the files by the [global] section that applies to them. The file with that section is first in its group.
+     */
     private static List<List<SmbSource>> servers(List<SmbSource> sources) {
         List<SmbSource> main = sources.stream().filter(SmbSource::hasGlobals).toList();
         if (main.size() <= 1) {

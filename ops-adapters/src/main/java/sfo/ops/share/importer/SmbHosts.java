@@ -7,8 +7,8 @@ import sfo.ops.server.ShareDirectories;
 import sfo.protocol.model.Invalid;
 
 /**
- * Samba's {@code hosts allow} and {@code hosts deny}. An allow list alone admits only its entries. With a deny list,
- * Samba admits every client that is allowed or not denied (lib/util/access.c).
+ * Samba's {@code hosts allow} and {@code hosts deny}. An allow list alone admits only its entries. If there is a deny
+ * list, Samba rejects only the clients that are on the deny list and missing from the allow list (lib/util/access.c).
  */
 record SmbHosts(List<String> allow, List<String> deny) {
     private static final String ALLOW = "hosts allow";
@@ -16,9 +16,10 @@ record SmbHosts(List<String> allow, List<String> deny) {
     private static final SmbHosts OPEN = new SmbHosts(List.of(), List.of());
 
     /**
-     * Combines the lists of [global], which Samba checks for each connection, with those of the share.
+     * Combines the lists of [global], which Samba checks for each connection, with the share's lists.
      *
-     * @throws Invalid if no client passes both, or one pair of lists cannot express the result
+     * @throws Invalid if no client is admitted by both, or if the result cannot be written as one allow list and one
+     *     deny list
      */
     static SmbHosts effective(SmbSettings settings, List<String> lost, List<String> warnings) {
         SmbHosts server = parse(settings.serverWide(ALLOW), settings.serverWide(DENY), lost, warnings);
@@ -122,7 +123,7 @@ record SmbHosts(List<String> allow, List<String> deny) {
         return new SmbHosts(admitted, List.of());
     }
 
-    /** The parts of these networks that pass the lists. */
+    /** The parts of these networks that the allow and deny lists admit. */
     private List<String> admitted(List<String> networks) {
         List<String> allowed = Networks.intersection(networks, allow);
         List<String> rest =

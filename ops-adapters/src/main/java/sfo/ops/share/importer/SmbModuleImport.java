@@ -8,7 +8,7 @@ import sfo.protocol.model.SmbModules;
 
 /** Imports a share's VFS modules. Each is kept, replaced, dropped, or causes the share to be refused. */
 final class SmbModuleImport {
-    /** Modules that deny no access, so a share can do without them. Any unknown module might deny access. */
+    /** Modules that are safe to drop, because they never restrict access. An unknown module might restrict it. */
     private static final Set<String> DISPENSABLE = Set.of(
             "aio_fbsd",
             "aio_fork",

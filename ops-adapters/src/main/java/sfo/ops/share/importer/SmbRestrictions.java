@@ -49,7 +49,7 @@ final class SmbRestrictions {
         if (!settings.isYes("guest ok")) {
             consequences.remove("guest account");
         } else if (settings.isYes("guest only") && settings.isChanged("guest account")) {
-            // On the original server, every client used the guest account.
+            // Force the user to the guest account, because every client used that account on the original server.
             String account = settings.get("guest account");
             SmbOptions.violation("force user", account, true).ifPresent(expected -> {
                 throw new Invalid("guest account", account, expected);
@@ -90,7 +90,8 @@ final class SmbRestrictions {
     }
 
     /**
-     * Refuses a list that denies access if the import would change user names, because the list would stop matching.
+     * Refuses the share if it restricts access with a list of users and the import would change user names. The list
+     * would no longer match those users.
      */
     private static void checkAccounts(SmbSettings settings) {
         List<String> renaming = new ArrayList<>(List.of(
@@ -114,7 +115,7 @@ final class SmbRestrictions {
         }
     }
 
-    /** Reports the clients and files that the original served and the group's server does not. */
+    /** Warns about clients and files that the original server served but the group's server will not. */
     private static void reportNarrowing(SmbSettings settings, List<String> warnings) {
         BiConsumer<String, String> report = (key, consequence) -> warnings.add(notImported(settings, key, consequence));
         if (!settings.get("server min protocol").matches("SMB[23].*")) {
@@ -149,8 +150,8 @@ final class SmbRestrictions {
     }
 
     /**
-     * Whether the share must require encryption. Encryption also replaces required signing and a minimum protocol,
-     * which cannot be set per share, because it implies both integrity and SMB 3.
+     * Whether the share must require encryption. This is also true if the original required signing or SMB 3. Those
+     * cannot be set per share, but encryption implies both integrity protection and SMB 3.
      */
     private static boolean needsEncryption(SmbSettings settings, List<String> warnings) {
         // A share cannot relax the server's requirement.

@@ -49,12 +49,12 @@ final class SmbShareImport {
         this.warnings = new ArrayList<>(warnings);
     }
 
-    /** Whether a setting of [global] reaches the imported shares. */
+    /** Whether a setting of [global] is carried over to the imported shares. */
     static boolean isImported(String key) {
         return FIELDS.contains(key) || SmbOptions.KEYS.contains(key);
     }
 
-    /** @throws Invalid if the share cannot be served, or only with more access than before */
+    /** @throws Invalid if the share cannot be served, or if importing it would give clients more access than before */
     Import.Found convert(String file) {
         checkKind();
         String path = path();

@@ -11,7 +11,10 @@ import sfo.protocol.model.Invalid;
 
 /** An smb.conf with its includes expanded. testparm cannot do this for us: it skips a missing include silently. */
 final class SmbSource {
-    /** Replaces an include that was not read. Samba passes it on through {@code copy =} like any other setting. */
+    /**
+     * A marker setting that takes the place of an include that could not be read. Like any other setting, it is
+     * inherited by shares that use {@code copy =}.
+     */
     static final String UNREAD = "sfo:unread";
 
     private final Path file;
@@ -54,8 +57,8 @@ final class SmbSource {
 
     private void expand(Path from, String content) {
         StringBuilder joined = new StringBuilder();
-        // Replace non-breaking spaces. One that was pasted from a web page would turn a restriction into an unknown
-        // parameter.
+        // Replace non-breaking spaces, which come from text pasted from web pages. They would turn a restriction into
+        // an unknown parameter.
         for (String raw : (content + "\n").replace('\u00a0', ' ').split("\n", -1)) {
             String line = raw.stripTrailing();
             if (joined.isEmpty() && line.matches("(?s)\\s*+[#;].*")) {

@@ -40,8 +40,8 @@ final class SourceFiles {
     }
 
     /**
-     * Passes an included file and its text to the parser. Files copied from another server are rarely at their old
-     * path, so a file of the same name on the command line replaces a missing one.
+     * Passes an included file and its text to the parser. If the file is missing, a file of the same name from the
+     * command line is used, because files copied from another server are rarely at their old path.
      *
      * @return false if the file does not exist
      */
@@ -74,7 +74,7 @@ final class SourceFiles {
         }
     }
 
-    /** The refusal of a share whose settings may be in a file that was not read. */
+    /** The error for a share whose settings may be in an included file that could not be read. */
     static Invalid unreadInclude(String target) {
         return new Invalid(
                 "include",

@@ -60,7 +60,10 @@ public final class TargetImporter {
         return Objects.requireNonNull(secrets.get(user));
     }
 
-    /** A target for which {@code reader} throws {@link Invalid} is skipped with that message. */
+    /**
+     * Adds the target. If {@code reader} throws {@link Invalid}, records the target as skipped, with the exception's
+     * message.
+     */
     void add(Path file, String iqn, Supplier<TargetImport.Found> reader) {
         try {
             found.add(reader.get());
@@ -73,7 +76,7 @@ public final class TargetImporter {
         skipped.add(new TargetImport.Skipped(file.toString(), what, why));
     }
 
-    /** Remembers a CHAP secret, and returns its user. No message shows a secret. */
+    /** Remembers a CHAP secret, and returns its user. Error messages never include the secret. */
     String login(String user, String secret) {
         if (!ChapSecrets.isValid(secret)) {
             throw new Invalid(

@@ -28,7 +28,7 @@ record TargetcliReader(Path file, TargetImporter importer) {
                     .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .readTree(text);
         } catch (JsonProcessingException e) {
-            // The parser's message can quote a secret.
+            // Leave out the parser's message, because it can quote a secret.
             throw new Invalid(
                     "file",
                     file + (e.getLocation() == null ? "" : ":" + e.getLocation().getLineNr()),
@@ -106,7 +106,7 @@ record TargetcliReader(Path file, TargetImporter importer) {
                 lost);
     }
 
-    /** The storage objects, by the numbers that this initiator sees. */
+    /** The storage objects, keyed by the LUN numbers that this initiator sees. */
     private static Map<Integer, String> mapped(JsonNode acl, Map<Integer, String> luns) {
         Map<Integer, String> mapped = new TreeMap<>();
         for (JsonNode lun : acl.path("mapped_luns")) {

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
-/** Looks for a POSIX ACL in directory trees. The search is breadth-first and bounded, so its cost is independent of their size. */
+/**
+ * Looks for a POSIX ACL in directory trees. The search is breadth-first and bounded, so its cost does not depend on the
+ * size of the trees.
+ */
 final class AclSearch {
     /** The size of an ACL attribute with only the three entries that the mode bits express. */
     private static final int MINIMAL_ACL_BYTES = 4 + 3 * 8;
@@ -39,8 +42,8 @@ final class AclSearch {
     private final int directoryLimit;
 
     /**
-     * @param limit how many entries below the roots are examined in all
-     * @param directoryLimit how many of those can be in one directory
+     * @param limit the maximum total number of entries to examine below the roots
+     * @param directoryLimit the maximum number of entries to examine in one directory
      */
     AclSearch(int limit, int directoryLimit) {
         this.limit = limit;
@@ -84,8 +87,8 @@ final class AclSearch {
     }
 
     /**
-     * Whether the file has an ACL beyond its mode bits. lgetxattr returns -1 without the attribute, on a file system
-     * without ACLs, and for a file that was just removed.
+     * Whether the file has an ACL beyond its mode bits. False if lgetxattr fails, which happens if the attribute is
+     * missing, the file system has no ACLs, or the file was just removed.
      */
     private static boolean hasAcl(Path path) {
         return Stream.of("system.posix_acl_access", "system.posix_acl_default")

@@ -41,7 +41,7 @@ final class ClientAddresses {
     private static final Duration WAIT_IF_NEW = Duration.ofSeconds(3);
     private static final Duration WAIT_IN_BACKGROUND = Duration.ofSeconds(30);
 
-    /** @param askedAt when the last lookup began, by the clock */
+    /** @param askedAt when the last lookup began, in monotonic nanoseconds */
     private record Known(Map<String, List<Host>> hosts, long askedAt) {
         Known plus(Map<String, List<Host>> answers) {
             Map<String, List<Host>> all = new TreeMap<>(hosts);
@@ -69,7 +69,10 @@ final class ClientAddresses {
         this.background = background;
     }
 
-    /** Looks up all clients and stores the result. A client that gets no answer keeps its previous addresses. */
+    /**
+     * Resolves all clients and stores the result. If the lookup of a client gets no answer, its previous addresses are
+     * kept.
+     */
     Map<String, List<Host>> lookUp(NfsServer server, Call call) throws HostException {
         Set<String> clients = clients(server);
         if (clients.isEmpty()) {
@@ -82,7 +85,8 @@ final class ClientAddresses {
         Known known = latest != null && isRecent(latest, REFRESH.multipliedBy(2)) ? stored.plus(latest.hosts) : stored;
         Duration limit = known.hosts.keySet().containsAll(clients) ? WAIT_IF_STORED : WAIT_IF_NEW;
         Map<String, List<Host>> answers = names.lookUp(clients, needsReverse(server), known.hosts, limit);
-        // Store an entry even if the lookup got no answer, so that the client does not delay the next failover.
+        // Store an entry even if the lookup got no answer. Otherwise the next failover would treat the name as new and
+        // wait longer for it.
         known = new Known(
                         clients.stream().collect(Collectors.toMap(client -> client, client -> List.of())),
                         stored.askedAt)
@@ -116,8 +120,8 @@ final class ClientAddresses {
             Known asking = new Known(known.hosts, nanos.getAsLong());
             boolean reverse = needsReverse(server);
             if (byGroup.replace(server.group(), known, asking)) {
-                // Discard the result if lookUp ran meanwhile, so that the step that called it still passes its
-                // verification.
+                // Discard the result if lookUp() ran meanwhile. Changing the addresses now could fail the verification
+                // of the plan step that called lookUp().
                 background.execute(() -> byGroup.replace(
                         server.group(),
                         asking,
@@ -139,7 +143,8 @@ final class ClientAddresses {
     }
 
     /**
-     * Whether reverse lookups are needed, because {@link KernelExports} matches host names against earlier wildcards.
+     * Whether reverse lookups are needed. {@link KernelExports} uses the names to check whether an earlier wildcard
+     * rule already covers a host.
      */
     private static boolean needsReverse(NfsServer server) throws HostException {
         return server.kernel() && ServerResolver.isNeeded(server.shares());

@@ -52,7 +52,7 @@ public record KernelExports(List<Export> all) {
     /** Added to a share's ID for the fsid of its second mount path. */
     private static final int SECOND_FSID = 65536;
 
-    /** The exports as if no host name or netgroup had an address. */
+    /** Builds the exports without resolving host names or netgroups, so rules that use them match no client. */
     public static KernelExports of(NfsServer server) throws HostException {
         return of(server, Map.of());
     }
@@ -136,7 +136,7 @@ public record KernelExports(List<Export> all) {
         return bound().filter(export -> !export.folder.equals(there.get(export.name)));
     }
 
-    /** The exports that need a bind mount. The others are subdirectories of these. */
+    /** The exports that need a bind mount. All other exports are nested inside them. */
     private Stream<Export> bound() {
         Set<String> paths = all.stream().map(export -> "/" + export.name).collect(Collectors.toSet());
         return all.stream()
@@ -165,8 +165,8 @@ public record KernelExports(List<Export> all) {
     }
 
     /**
-     * The rules with addresses in place of names, and without those that an earlier rule covers. The kernel prefers a
-     * single host to a network or wildcard regardless of order, but the first matching rule must apply.
+     * Resolves the rules' names to addresses, and drops any rule that an earlier rule covers. This makes the first
+     * matching rule apply, although the kernel always prefers a single host to a network or wildcard.
      */
     private static List<NfsClient> unshadowed(List<NfsClient> rules, Map<String, List<Host>> addresses) {
         List<NfsClient> kept = new ArrayList<>();

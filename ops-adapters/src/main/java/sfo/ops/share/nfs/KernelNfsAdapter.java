@@ -39,7 +39,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     private static final Duration GRACE = Duration.ofMillis(100);
 
     private static final String MOUNTD = "rpc.mountd";
-    /** The daemons without which the server accepts no new client. */
+    /** The daemons that the server needs in order to accept new clients. */
     private static final List<String> PROGRAMS = List.of("rpcbind", "nfsdcld", MOUNTD);
 
     /** The file with the exports that the running server last loaded. */
@@ -47,13 +47,16 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
     /** A marker file that is absent during a start or a change. */
     private static final String READY = "ready";
 
-    /** The fact, and the file, with the NFSv4 lease in seconds. Both are absent for {@link #FORMER_LEASE}. */
+    /**
+     * The name of the fact and of the file that hold the NFSv4 lease in seconds. Both are absent if the lease is
+     * {@link #FORMER_LEASE}.
+     */
     private static final String LEASE = "lease";
 
     /** The lease, in seconds, for plans made by version 0.1.0, which have no server settings. */
     private static final int FORMER_LEASE = 10;
 
-    /** The fact, and the file, that are present if NFSv3 locks are on. */
+    /** The name of the fact and of the marker file that exist if NFSv3 locks are enabled. */
     private static final String LOCKS = "locks";
 
     /** The bundled program that ends the grace period. */
@@ -308,7 +311,8 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         // Stop the threads again, because a start script may have started nfsd before it was killed.
         servers.stop(server, GRACE, call);
         if (begun && Files.exists(GroupServers.namespace(resource.group()))) {
-            // Unpacking the script recreates the server's directory, which stays until nfsd has stopped.
+            // stopThreads() recreates the server's directory to unpack its script. Delete the directory again only once
+            // nfsd has stopped.
             stopThreads(server, call);
             if (serves(resource, call)) {
                 throw new HostException("nsenter reported success, but the kernel NFS server of " + resource.group()

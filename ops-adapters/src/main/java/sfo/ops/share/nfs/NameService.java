@@ -7,7 +7,7 @@ import java.util.Set;
 
 /** Resolves host names and netgroups as the appliance itself does, outside the group's network namespace. */
 public interface NameService {
-    /** @param name the address's own name, if it was asked for and exists; otherwise the address again */
+    /** @param name the result of a reverse lookup; the address itself if no lookup was requested or no name exists */
     record Host(String address, String name) {}
 
     /**
@@ -15,9 +15,9 @@ public interface NameService {
      *
      * @param clients host names and {@code @netgroups}
      * @param reverse whether to look up the name of each address too
-     * @param previous earlier results, for the members of a netgroup that get no answer
-     * @return the hosts of the clients and of each member of a netgroup. A name that does not exist has no hosts, and
-     *     one that got no answer within the limit has no entry.
+     * @param previous earlier results, which are used if the lookup of a netgroup member gets no answer
+     * @return the hosts of each client and of each netgroup member. A name that does not exist has an empty list. A
+     *     name whose lookup got no answer in time has no entry.
      */
     Map<String, List<Host>> lookUp(
             Set<String> clients, boolean reverse, Map<String, List<Host>> previous, Duration limit);

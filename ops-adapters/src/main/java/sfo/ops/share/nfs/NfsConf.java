@@ -55,9 +55,9 @@ public final class NfsConf {
     private static final Pattern PSEUDO = Pattern.compile("Export_Id = (\\d+);\n.*\n.*\n *Pseudo = \"(.*)\";");
 
     /**
-     * One EXPORT block. A share whose NFSv3 and NFSv4 mount paths differ has two.
+     * One EXPORT block. A share has two blocks if its NFSv3 and NFSv4 mount paths differ.
      *
-     * @param versions "3" or "4", or empty for those that the share's options allow
+     * @param versions "3" or "4", or empty for all versions that the share's options allow
      */
     private record Block(NfsExport export, int id, String pseudo, String versions) {
         int depth() {
@@ -71,16 +71,17 @@ public final class NfsConf {
 
     private NfsConf() {}
 
-    /** Renders the exports as if no host name or netgroup had an address. */
+    /** Renders the configuration without resolving host names or netgroups, so rules that use them match no client. */
     public static String render(NfsServer server) throws HostException {
         return render(server, Map.of());
     }
 
     /**
-     * Renders the configuration. Scope and owner are the group's name, not the host's: clients that reclaim on another
-     * appliance find the server that they left. {@code Filesystem_Id} keeps the fsid attribute stable. It does not
-     * affect file handles, which contain the ID of the underlying file system and so stay valid only on a block-level
-     * replica.
+     * Renders the configuration. The NFSv4 server scope and owner are the group's name, not the host's, so clients see
+     * the same server after a failover and can reclaim their state.
+     *
+     * <p>{@code Filesystem_Id} keeps the fsid attribute stable. It does not affect file handles. These contain the ID
+     * of the underlying file system, so they stay valid only on a block-level replica.
      */
     static String render(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
         return rendered(server, addresses).config();
@@ -89,7 +90,10 @@ public final class NfsConf {
     /** The results of {@link #render} and {@link #exports}. */
     record Rendered(String config, String exports) {}
 
-    /** Decodes the shares only once, which saves time in a failover with many exports. */
+    /**
+     * Renders the configuration and the export list together. Decoding the shares only once saves time in a failover
+     * with many exports.
+     */
     static Rendered rendered(NfsServer server, Map<String, List<Host>> addresses) throws HostException {
         List<Block> blocks = blocks(server);
         StringBuilder out = new StringBuilder(NfsGlobals.render(server));
@@ -111,8 +115,8 @@ public final class NfsConf {
     }
 
     /**
-     * Whether a reload can switch from one configuration to the other. Ganesha does not move an export in its NFSv4
-     * tree.
+     * Whether a reload can switch from one configuration to the other. A reload cannot move an export within Ganesha's
+     * NFSv4 tree.
      */
     static boolean isReloadable(String from, String to) {
         Map<String, String> before = pseudoPaths(from);
@@ -135,8 +139,8 @@ public final class NfsConf {
     }
 
     /**
-     * Returns {@code from} without the exports whose mount paths differ in {@code to}. Loading this intermediate
-     * configuration first moves those exports without disturbing the others. Returns {@code from} unchanged if no
+     * Returns {@code from} without the exports whose mount paths differ in {@code to}. Loading the result and then
+     * {@code to} removes and re-adds those exports without disturbing the others. Returns {@code from} unchanged if no
      * export would remain.
      */
     static String withoutMovedExports(String from, String to) {
@@ -198,7 +202,9 @@ public final class NfsConf {
         return blocks;
     }
 
-    /** @param mixed whether Samba changes its files, so that Ganesha must not cache their attributes */
+    /**
+     * @param mixed whether Samba also changes the export's files, in which case Ganesha must not cache their attributes
+     */
     private static void export(
             StringBuilder out, NfsServer server, Block block, boolean mixed, Map<String, List<Host>> addresses)
             throws HostException {
@@ -230,7 +236,7 @@ public final class NfsConf {
         String access = share.readOnly() ? "RO" : "RW";
         if (!block.export.rules().isEmpty()) {
             out.append("    Access_Type = None;\n");
-            // The agent's probe comes first, so that it causes no reverse lookup.
+            // Put the rule for the agent's probe first, so that matching the probe needs no reverse lookup.
             client(out, "127.0.0.1", Map.of(NfsClient.ACCESS, "RO"));
             for (NfsClient rule : block.export.rules()) {
                 String only = rule.settings().getOrDefault(NfsClient.VERSIONS, "");

@@ -12,8 +12,8 @@ import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
 
 /**
- * Drains an NFS server before a move. A client repeats a request whose reply was lost, and a repeated removal or rename
- * would fail on the next server.
+ * Lets an NFS server finish its requests before a move. If a reply were lost in the move, the client would repeat the
+ * request, and a repeated removal or rename would fail on the next server.
  */
 public final class NfsDrain {
     private static final Duration LIMIT = Duration.ofSeconds(1);

@@ -61,8 +61,8 @@ public final class NfsFindings {
     }
 
     /**
-     * Warns if this appliance cannot serve NFSv3 locks. Unlike the export option, the group's setting does not block a
-     * failover, because it is on by default.
+     * Warns if the group's settings enable NFSv3 locks but this appliance cannot serve them. That setting is on by
+     * default, so it does not block a failover, whereas an explicit export option does.
      */
     public static List<Reason> ofDefaultLocks(String appliance, GroupDefinition group) {
         boolean wanted = group.serverSettings().nfs3Locks()
@@ -77,7 +77,7 @@ public final class NfsFindings {
                         .toList();
     }
 
-    /** What the clients of the running server cannot do at present. */
+    /** Reports what currently limits the running server's clients: a grace period, or unavailable NFSv3 locks. */
     public static List<Reason> ofServer(GroupServers servers, String group) throws HostException {
         List<Reason> found = new ArrayList<>(new NfsGrace(servers, group).current());
         StatusMonitor.failure(servers.server(group, "nfs")).ifPresent(found::add);

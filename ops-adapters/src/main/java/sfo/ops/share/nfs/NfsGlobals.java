@@ -55,7 +55,7 @@ final class NfsGlobals {
         out.append("    mount_path_pseudo = true;\n    fsid_device = false;\n");
         boolean locks = NfsLocks.enabled(server);
         if (locks) {
-            // Some clients lock over UDP. The exports still accept only TCP.
+            // Enable UDP, because some clients send lock requests over it. The exports still accept only TCP.
             out.append(LOCKS + "    NLM_Port = 32803;\n    Enable_RQUOTA = false;\n    Enable_UDP = true;\n}\n");
         } else {
             out.append("    Enable_NLM = false;\n    Enable_RQUOTA = false;\n    Enable_UDP = Mount;\n}\n");
@@ -65,7 +65,8 @@ final class NfsGlobals {
                         ? "%include \"" + V4_FILE + "\"\n"
                         : v4(server, FORMER_LEASE, FORMER_GRACE));
         if (server.settings().isPresent()) {
-            // Ganesha's directory cache misses changes by Samba and by local programs. A reload cannot turn it off.
+            // Disable Ganesha's directory cache, which misses changes by Samba and local programs. Do so from the
+            // start, because a reload cannot turn the cache off.
             out.append("MDCACHE {\n    Dir_Chunk = 0;\n}\n");
         }
         out.append("LOG {\n    Default_Log_Level = EVENT;\n}\n");

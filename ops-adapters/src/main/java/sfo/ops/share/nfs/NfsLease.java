@@ -10,7 +10,10 @@ import sfo.ops.exec.Durable;
 import sfo.ops.server.RunFiles;
 import sfo.protocol.model.ServerSettings;
 
-/** Records the NFSv4 lease on the volume. Clients renew by the old lease until they have reclaimed their locks. */
+/**
+ * Records the NFSv4 lease time on the volume. The next server needs it to choose its grace period, because clients keep
+ * using the old lease time until they have reclaimed their locks.
+ */
 final class NfsLease {
     private static final Logger LOG = LoggerFactory.getLogger(NfsLease.class);
     private static final String FILE = "nfs-lease";
@@ -18,9 +21,9 @@ final class NfsLease {
     private NfsLease() {}
 
     /**
-     * Records the lease of a server that is about to start, and returns its grace period. Both are in seconds. A short
-     * lease does not shorten the period: a client whose request went unanswered during the outage notices the new server
-     * only at its next TCP retransmission, which can be over a minute away.
+     * Records the lease of a server that is about to start, and returns its grace period. Both are in seconds. The
+     * grace period is never shorter than the default lease. A client whose request was lost in the outage notices the
+     * new server only at its next TCP retransmission, which can be over a minute away.
      */
     static int begin(Path state, int lease) throws HostException {
         Path file = state.resolve(FILE);

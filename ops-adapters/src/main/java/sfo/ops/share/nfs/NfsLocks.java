@@ -11,8 +11,8 @@ import sfo.protocol.model.Share;
 import sfo.protocol.plan.Resource.NfsServer;
 
 /**
- * Whether a group serves NFSv3 locks (NLM). Its settings turn them on, and so does an option on any of its exports, because a
- * server has one lock manager.
+ * Decides whether a group serves NFSv3 locks (NLM). They are enabled by the group's settings or by an option on any
+ * export. The option affects all exports, because a server has only one lock manager.
  */
 public final class NfsLocks {
     public static final String OPTION = "Enable_NLM";
@@ -46,7 +46,7 @@ public final class NfsLocks {
         };
     }
 
-    /** Whether a server that cannot write its lock records must not be started, because clients rely on NFSv3 locks. */
+    /** Whether clients rely on NFSv3 locks. If they do, the server may start only if it can write its lock records. */
     public static boolean areNeeded(NfsServer server) throws HostException {
         Path monitored = Path.of(server.state(), "statd/current/sm");
         return enabled(server.shares())

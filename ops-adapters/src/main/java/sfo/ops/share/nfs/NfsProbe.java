@@ -17,11 +17,11 @@ import sfo.protocol.model.Share;
 
 /**
  * Probes a group's NFS exports as a client inside the group's network namespace. It queries the port mapper, mounts
- * each export and looks up one name in it, which takes no longer in a directory of a million files. All exports share
+ * each export and looks up one name in it. A lookup is fast even in a directory of a million files. All exports share
  * three connections, because one process per export took 3 s for 1,000 exports.
  *
- * <p>The probe leaves no client record on the server, which would hold up the next server's grace period. It uses NFSv3,
- * and for an NFSv4-only export an NFSv4.0 lookup, which needs no client ID.
+ * <p>The probe must not leave a client record on the server, because that would prolong the next server's grace period.
+ * It therefore uses NFSv3. For an NFSv4-only export it uses an NFSv4.0 lookup, which needs no client ID.
  */
 public final class NfsProbe {
     private static final int PORT_MAPPER = 100000;
@@ -53,7 +53,8 @@ public final class NfsProbe {
 
     /**
      * Returns each export's error, or an empty string if it answers. Restricted exports are probed over loopback, which
-     * is always allowed. So are all exports on an IPv6 address, which is unreachable while its interface is down.
+     * is always allowed. Loopback also replaces an IPv6 address, because that address is unreachable while its
+     * interface is down.
      */
     public Map<String, String> ask(String group, String address, List<Share> shares, Call call) throws HostException {
         Map<String, String> errors = new LinkedHashMap<>();
@@ -145,8 +146,8 @@ public final class NfsProbe {
     }
 
     /**
-     * Repeats the lookup as the directory's owner. The server denies squashed root from cached attributes, so that
-     * denial does not prove that it can reach the file system.
+     * Repeats the lookup as the directory's owner. The server can deny the squashed root user using only cached
+     * attributes, so a denial does not prove that the file system is reachable.
      */
     private static int lookUpAsOwner(Rpc nfs, byte[] directory) throws IOException {
         ByteBuffer reply = nfs.call(NFS, 3, GETATTR, new Rpc.Xdr().opaque(directory));

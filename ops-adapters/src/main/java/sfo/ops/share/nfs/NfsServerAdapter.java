@@ -111,7 +111,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         return NfsGlobals.enablesLocks(config) && StatusMonitor.isLost(server, servers.programs(server));
     }
 
-    /** Stops Ganesha before its helpers, which the last requests of clients that are still connected may need. */
+    /** Stops Ganesha before its helper daemons, because it may need them to finish its last requests. */
     private void finishRequests(Server server, Call call) throws HostException {
         if (Files.exists(server.file(LOADED)) && Preload.GANESHA_RECOVERY.isLoadedIn(servers, server)) {
             Optional<ProcessHandle> ganesha = Optional.ofNullable(
@@ -212,8 +212,8 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             ServerResolver.install(exec, servers, server, resource.shares(), rest);
         } else if (!loaded.equals(config) || !there.equals(config)) {
             if (!there.equals(loaded) || !unmoved.equals(loaded)) {
-                // Delete the record, because the loaded configuration is unknown after an interrupted change. If this
-                // reload is interrupted, the missing record forces a restart.
+                // Delete the record of the loaded configuration, because it cannot be trusted during this change. If
+                // the reload is interrupted, the missing record forces a restart.
                 RunFiles.delete(server.file(LOADED));
             }
             call.progress().accept("updating the NFS exports of " + server.group() + " without a restart");
@@ -249,7 +249,10 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         });
     }
 
-    /** Reloads the file. It must list every export, because a reload drops those that were added over D-Bus. */
+    /**
+     * Writes and reloads ganesha.conf. The file must list every export, because a reload drops any export that was
+     * added over D-Bus.
+     */
     private Call reload(Server server, String config, Call call) throws HostException {
         Path log = server.file("ganesha.log");
         String mark = ServerLogs.mark(log);

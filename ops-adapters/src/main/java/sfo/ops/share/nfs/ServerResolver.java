@@ -15,8 +15,9 @@ import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.Share;
 
 /**
- * Gives a running NFS server name servers for the reverse lookups that wildcards need. The appliance's own resolv.conf
- * may be hidden by the server's private {@code /run}, or name a stub resolver that the group's namespace cannot reach.
+ * Configures DNS for a running NFS server, which needs reverse lookups to match wildcard rules. The appliance's own
+ * resolv.conf might not work there: it can be hidden by the server's private {@code /run}, or point to a stub resolver
+ * that the group's namespace cannot reach.
  */
 final class ServerResolver {
     private static final Path OF_HOST = Path.of("/etc/resolv.conf");

@@ -41,7 +41,7 @@ final class StatusMonitor {
         return Tools.lacks(Map.of(PROGRAM, "nfs-common", "sm-notify", "nfs-common", "rpcinfo", "rpcbind"));
     }
 
-    /** Whether the monitor of a server with locks has exited. */
+    /** Whether rpc.statd has exited. Applies only to a server with NFSv3 locks enabled. */
     static boolean isLost(Server server, Map<String, Long> programs) {
         return !programs.containsKey(PROGRAM) && !Files.exists(server.file(FAILURE));
     }

@@ -63,8 +63,8 @@ public final class SystemNameService implements NameService {
     }
 
     /**
-     * Runs the lookups in parallel. They cannot be interrupted, so any that outlasts the deadline is left to its daemon
-     * thread.
+     * Runs the lookups in parallel. A lookup cannot be interrupted, so after the deadline it is abandoned and finishes
+     * on its daemon thread.
      */
     private static <T> Map<String, T> parallel(List<String> keys, Function<String, Optional<T>> lookup, Call call) {
         Map<String, T> answers = new ConcurrentHashMap<>();

@@ -35,7 +35,7 @@ public final class UnresolvedClients {
         });
     }
 
-    /** The items, with a warning on each export for each of its clients without an address. */
+    /** Returns the items with a warning added for each client name that does not resolve. */
     public List<Import.Item> withWarnings(List<Import.Item> items) {
         Set<String> unresolved =
                 among(items.stream().flatMap(item -> clients(item).stream()).toList());

@@ -21,7 +21,7 @@ final class ConfChange {
         this.after = parse(after);
     }
 
-    /** The sections' parameters, without those whose change needs neither a restart nor a new connection. */
+    /** Parses each section's parameters. Omits those that can change without a restart or a new connection. */
     private static Map<String, Map<String, String>> parse(String config) {
         Map<String, Map<String, String>> sections = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         SmbConf.sections(config.replace(SmbConf.NO_DIRECTORY_LEASES, "")).forEach((name, text) -> {
@@ -51,7 +51,7 @@ final class ConfChange {
                 .toList();
     }
 
-    /** @param account the session's; empty if it could not be looked up */
+    /** @param account the session's Unix account; empty if it could not be looked up */
     boolean affects(SmbClients.Session session, Optional<SmbAccount> account) {
         // Each login gets its own copy of [homes], under the user's name.
         boolean hasHome = account.filter(SmbAccount::isGuest).isEmpty();

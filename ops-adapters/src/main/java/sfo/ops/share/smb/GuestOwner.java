@@ -6,13 +6,14 @@ import sfo.ops.exec.Exec;
 import sfo.ops.server.GroupServers.Server;
 
 /**
- * Lets anonymous clients write to what they have created. When Samba starts, it caches the SID of Guest as the owner of
- * the files of nobody. An anonymous session lacks that SID, but every kind of guest has the SID of the Unix user.
+ * Lets anonymous clients write to the files that they created. These files belong to the Unix user "nobody". At
+ * startup, Samba maps that user to the SID of Guest, which anonymous sessions do not have. This class maps it to the
+ * Unix user's own SID instead, which every guest session has.
  */
 final class GuestOwner {
     /**
-     * Extends Samba's ID cache time from one week to 500, because Samba replaces the mapping when its own entry
-     * expires.
+     * Extends Samba's ID cache time from one week to 500 weeks. Samba would overwrite our mapping when its own cache
+     * entry expires.
      */
     static final String KEEP_MAPPING = "--option=idmap cache time=302400000";
 

@@ -23,10 +23,12 @@ import sfo.protocol.model.SmbModules;
 import sfo.protocol.plan.Resource.SmbServer;
 
 /**
- * Lets another appliance's Samba take over the handles of {@link ContinuousShares}. Their databases are on the volume.
+ * Lets Samba on another appliance take over the persistent handles of {@link ContinuousShares}. The handle databases
+ * are stored on the volume.
  *
- * <p>A handle names its file by device and inode, and device numbers differ between appliances. vfs_fileid(8) replaces
- * the number with the device's name from /etc/mtab, and the server's own mtab names each device after its directory.
+ * <p>A handle identifies its file by device number and inode, but device numbers differ between appliances.
+ * vfs_fileid(8) therefore replaces the number with the device's name from /etc/mtab. The server gets a private mtab in
+ * which each device is named after its directory, which is the same on every appliance.
  */
 public final class PersistentHandles {
     private static final String MODULE = "fileid";
@@ -53,7 +55,8 @@ public final class PersistentHandles {
     }
 
     /**
-     * The share as it is rendered. Ordinary shares load the module too, or they would not see the locks on common files.
+     * The share with the options to write to smb.conf. If persistent handles are used, ordinary shares load the fileid
+     * module too. Otherwise they would not see the locks on files that another share also serves.
      *
      * @param used see {@link #areUsedFor}
      */
@@ -99,7 +102,7 @@ public final class PersistentHandles {
         RunFiles.delete(Path.of(resource.state(), DIRECTORY));
     }
 
-    /** Writes the server's mtab, and returns the command that installs it in the server's view. */
+    /** Writes the server's mtab, and returns the command that installs it in the server's mount namespace. */
     static List<String> prepareMtab(GroupServers servers, Server server, SmbServer resource) throws HostException {
         List<Path> volumes = resource.mounts().values().stream().map(Path::of).toList();
         Set<Path> roots = new TreeSet<>(volumes);

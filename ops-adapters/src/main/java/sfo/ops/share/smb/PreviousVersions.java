@@ -8,7 +8,7 @@ import sfo.protocol.model.SmbModules;
 final class PreviousVersions {
     static final String MODULE = "shadow_copy2";
 
-    /** Precedes these settings, which come last in a section. */
+    /** The comment line before the Previous Versions settings, which come last in a section. */
     private static final String HEADING = "    # Previous Versions\n";
 
     private PreviousVersions() {}
@@ -33,7 +33,10 @@ final class PreviousVersions {
         return out.toString();
     }
 
-    /** The lines for the end of [global]. Samba starts faster with them there than in each of many shares. */
+    /**
+     * The lines for the end of [global]. With many shares, Samba starts faster if these settings are not repeated in
+     * each share.
+     */
     static String renderGlobal(List<Share> shares) {
         if (shares.stream().allMatch(share -> fileSystem(share).equalsIgnoreCase("no"))) {
             return "";
@@ -50,7 +53,9 @@ final class PreviousVersions {
         return share.options().getOrDefault(SmbModules.PREVIOUS_VERSIONS, "no");
     }
 
-    /** A section without these settings. A change to them alone is no reason to disconnect clients. */
+    /**
+     * Returns the section without its Previous Versions settings, so that changing only those disconnects no clients.
+     */
     static String without(String section) {
         int start = section.indexOf("\n" + HEADING);
         return start < 0 ? section : section.substring(0, start);

@@ -13,10 +13,10 @@ import sfo.ops.server.ClientAddresses;
 
 /**
  * Decides which clients of a share must reconnect after a change, because Samba checks their access only when they
- * connect. In doubt, a client reconnects.
+ * connect. A client also reconnects if the effect on it is uncertain.
  *
- * @param before the parameters of the share's section in smb.conf
- * @param after empty if the share was removed
+ * @param before the old parameters of the share's section in smb.conf
+ * @param after the new parameters; empty if the share was removed
  */
 record ShareChange(Map<String, String> before, Map<String, String> after) {
     private static final String VALID = "valid users";
@@ -29,7 +29,7 @@ record ShareChange(Map<String, String> before, Map<String, String> after) {
     private static final String GUESTS = "guest ok";
     private static final String READ_ONLY = "read only";
 
-    /** The parameters that can change under a connected client, with Samba's defaults. */
+    /** The parameters that can change while a client stays connected, each with Samba's default value. */
     static final Map<String, String> RELOADABLE = Map.ofEntries(
             Map.entry(VALID, ""),
             Map.entry(INVALID, ""),
@@ -63,9 +63,9 @@ record ShareChange(Map<String, String> before, Map<String, String> after) {
     private static final Pattern ENTRY = Pattern.compile("(?:\"[^\"]*+\"|[^\\s,;\"])++");
 
     /**
-     * Whether a list names a client.
+     * Whether an access list matches a client.
      *
-     * @param undecided the entries that might name the client, if no entry certainly does
+     * @param undecided the entries that might match; empty if the match is certain
      */
     private record Match(boolean certain, Set<String> undecided) {
         static final Match YES = new Match(true, Set.of());

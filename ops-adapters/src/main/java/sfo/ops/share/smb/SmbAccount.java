@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The Unix account of an SMB session.
+ * The Unix account of an SMB session. The user and group names are in lower case.
  *
- * @param name in lower case, like the groups; {@code domain\name} for a domain account
+ * @param name the user name; {@code domain\name} for a domain account
  */
 record SmbAccount(String name, Set<String> groups) {
     private static final Pattern ID_LINE = Pattern.compile("uid=(\\d{1,10})\\((.*?)\\) gid=.*? groups=(.*)");

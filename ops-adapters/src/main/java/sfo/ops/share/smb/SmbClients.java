@@ -22,10 +22,13 @@ import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
 import sfo.protocol.json.Json;
 
-/** Lists and disconnects the clients of a group's Samba server. {@code drain-clients.c} chooses the moment for each. */
+/**
+ * Lists and disconnects the clients of a group's Samba server. The preloaded {@code drain-clients.c} decides when to
+ * close each connection.
+ */
 public final class SmbClients {
     private static final Logger LOG = LoggerFactory.getLogger(SmbClients.class);
-    /** The time limit of a drain, which is a little longer than the library's own. */
+    /** The time limit of a drain. It is a little longer than the limit in {@code drain-clients.c}. */
     private static final Duration DRAIN = Duration.ofMillis(2300);
 
     private static final Duration EXIT = Duration.ofSeconds(2);
@@ -44,10 +47,10 @@ public final class SmbClients {
     }
 
     /**
-     * Closes all connections before the address or the server goes away. For a few seconds, the server then leaves new
-     * ones unanswered. Does nothing if an earlier release started the server.
+     * Closes all connections before the address or the server goes away. The server then leaves new connections
+     * unanswered for a few seconds. Does nothing if an earlier release started the server.
      *
-     * @param abandoned ends the wait early
+     * @param abandoned returns true to end the wait early
      */
     public void drain(String group, BooleanSupplier abandoned, Call call) throws HostException {
         Server server = servers.server(group, "smb");
@@ -88,8 +91,8 @@ public final class SmbClients {
     }
 
     /**
-     * Disconnects the clients, and waits for their processes to end. Closing only a share would be no gentler: Linux
-     * 6.1 does not connect to it again, and the process would keep the share's old settings.
+     * Disconnects the clients, and waits for their processes to end. Closing only the affected share does not work: a
+     * Linux 6.1 client does not reconnect to it, and the smbd process would keep the share's old settings.
      */
     void disconnect(Server server, List<Long> pids, Call call) throws HostException {
         List<ProcessHandle> processes = servers.processes(server).stream()
@@ -112,8 +115,8 @@ public final class SmbClients {
     }
 
     /**
-     * Signals the processes with the shell's kill, which needs no package. It fails for a process that has just exited,
-     * and signals the others.
+     * Signals the processes with the shell's built-in kill, which needs no extra package. If one process has just
+     * exited, kill reports an error but still signals the others.
      */
     private void signal(List<Long> pids, Call call) throws HostException {
         List<String> argv = new ArrayList<>(List.of("/bin/sh", "-c", "kill -s URG \"$@\"", "kill"));

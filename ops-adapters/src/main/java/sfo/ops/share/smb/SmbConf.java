@@ -33,7 +33,7 @@ import sfo.protocol.plan.Resource.SmbServer;
  * run directory, and for Previous Versions on a host that lacks the module.
  */
 public final class SmbConf {
-    /** The share that gives each user a share with the user's name. */
+    /** Samba's special section that gives each user a personal share, named after the user. */
     public static final String HOMES = "homes";
 
     /**
@@ -47,9 +47,9 @@ public final class SmbConf {
     private SmbConf() {}
 
     /**
-     * Renders the configuration. Except with client durability, every write is flushed: by
-     * {@link Preload#SYNC_CHANGES}, or else by {@code sync always}. A share that NFS clients reach too grants no
-     * leases, because Samba would not break them.
+     * Renders the configuration. Unless a share has client durability, every write is flushed, either by
+     * {@link Preload#SYNC_CHANGES} or by {@code sync always}. A share that is also exported over NFS grants no leases,
+     * because Samba would not break them when an NFS client accesses the file.
      *
      * @param folder the server's runtime directory
      */
@@ -57,7 +57,10 @@ public final class SmbConf {
         return render(server, folder, InstalledModules.has(PreviousVersions.MODULE));
     }
 
-    /** @param previousVersions whether its module is installed; Samba refuses a share with a missing module */
+    /**
+     * @param previousVersions whether the shadow_copy2 module is installed. Samba refuses a share that loads a missing
+     *     module
+     */
     static String render(SmbServer server, Path folder, boolean previousVersions) throws HostException {
         ShareDirectories.distinct(server.shares());
         for (Share share : server.shares()) {
@@ -130,7 +133,10 @@ public final class SmbConf {
         return out.toString();
     }
 
-    /** Whether Samba takes a section of this name for something other than a share. It ignores spaces in "global". */
+    /**
+     * Whether this section name has a special meaning to Samba. Spaces are removed first, because Samba ignores them in
+     * "global".
+     */
     public static boolean isReserved(String name) {
         return RESERVED.matcher(name.replace(" ", "")).matches();
     }

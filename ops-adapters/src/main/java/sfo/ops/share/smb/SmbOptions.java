@@ -200,8 +200,8 @@ public final class SmbOptions {
     }
 
     /**
-     * Whether the directory cannot lead outside the share. A guest can log in as "..", so a guest share may use only
-     * one variable, below a fixed directory.
+     * Whether the directory is certain to stay inside the share once its variables are expanded. A guest can log in as
+     * "..", so on a guest share the path may use only one variable, below a fixed directory.
      */
     private static boolean staysInShare(String directory, boolean guest) {
         int variables = SmbVariables.in(directory).length();

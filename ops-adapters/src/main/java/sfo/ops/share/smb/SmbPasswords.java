@@ -156,7 +156,10 @@ public final class SmbPasswords {
         new SmbClients(exec, servers).disconnectUser(group, user, call);
     }
 
-    /** Runs a tool with a temporary smb.conf that names the group's database. One at a time: they share a directory. */
+    /**
+     * Runs a tool with a temporary smb.conf that names the group's database. Synchronized because all runs share a
+     * directory.
+     */
     private synchronized String run(
             String group, Path state, String input, Call call, String tool, String confFlag, String... arguments)
             throws HostException {

@@ -92,8 +92,8 @@ public final class SmbProbe {
     }
 
     /**
-     * The share name to probe. For [homes] it is root's share, because an anonymous client has none. Samba finds that
-     * share only if [homes] is loaded.
+     * The share name to probe. For [homes] this is "root", because an anonymous client has no home share. Samba finds
+     * root's share only if [homes] is loaded.
      */
     private static String nameToConnect(Share share) {
         return share.name().equalsIgnoreCase(SmbConf.HOMES) ? "root" : share.name();

@@ -267,7 +267,10 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         RunFiles.write(server.file(LOADED), config);
     }
 
-    /** The command that keeps a package update from replacing the server's modules. Another command may follow it. */
+    /**
+     * The command that keeps a package update from replacing the server's modules. The caller may append another
+     * command to run afterwards.
+     */
     private List<String> pinModules(Server server, String config) throws HostException {
         List<String> command = new ArrayList<>(
                 List.of("/bin/sh", servers.script("pin-modules.sh", server).toString()));
