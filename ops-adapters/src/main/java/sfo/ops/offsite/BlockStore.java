@@ -11,10 +11,11 @@ import sfo.ops.volume.ScratchSpace;
 import sfo.ops.volume.fs.Mounts;
 
 /**
- * A file system in a sparse file, which bounds a view's saved blocks even while no agent runs. When it is full, both
- * engines invalidate the view and let the clients' writes pass.
+ * Holds the old blocks that a point-in-time view of a volume saves when clients overwrite them. The store is a file
+ * system in a sparse file, so its size is limited even while no agent runs. When it is full, the mirror engine
+ * (built-in or DRBD) invalidates the view and lets the clients' writes continue.
  *
- * @param stores has a directory for each store
+ * @param stores the parent directory of all stores
  */
 record BlockStore(Exec exec, Path stores, String name, Path point) {
     private static final String IMAGE = "store.img";
@@ -64,7 +65,7 @@ record BlockStore(Exec exec, Path stores, String name, Path point) {
         }
     }
 
-    /** The spare space, less the size of the other stores. */
+    /** The space available for a new store: the spare disk space minus the full size of every existing store. */
     private long unpromised() throws HostException {
         return new ScratchSpace(stores).spare()
                 - RunFiles.list(stores).stream()

@@ -18,7 +18,10 @@ import sfo.ops.exec.Exec;
 import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.protocol.model.Destination;
 
-/** Received btrfs snapshots. rsync reads them, because a stream cannot be received into the root of a mounted volume. */
+/**
+ * Restores from snapshots that {@code btrfs receive} created. They are copied with rsync, because a btrfs stream cannot
+ * be received into the root of a mounted volume.
+ */
 record BtrfsSource(Exec exec, String location) implements CopySource {
     private Destination at() {
         return Destination.parse(location);

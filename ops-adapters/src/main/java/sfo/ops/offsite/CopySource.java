@@ -14,9 +14,9 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Names;
 import sfo.protocol.model.Volume;
 
-/** One kind of destination, from which copies are read. */
+/** Reads off-site copies back from one kind of sync destination. */
 interface CopySource {
-    /** The newest copy of each service that has a manifest here. */
+    /** The newest copy from each auto-service that has a manifest at this destination. */
     List<Copy> find(Call call) throws HostException;
 
     Check check(Copy copy, Call call) throws HostException;
@@ -29,7 +29,10 @@ interface CopySource {
 
     /** Where a copy is restored to, and the rsync options for that. */
     record Target(GroupDefinition group, Volume volume, Path root, List<String> options) {
-        /** Creates a directory for restored files. A link that came from the copy must not lead out of the volume. */
+        /**
+         * Creates a directory for restored files. Rejects symbolic links in the path, because a restored link could
+         * lead out of the volume.
+         */
         Path directory(String path) throws HostException {
             Path directory = root;
             for (Path name : Path.of(Names.path(path)).normalize()) {
@@ -46,7 +49,7 @@ interface CopySource {
         }
     }
 
-    /** Restores the data, and the secrets of every volume that the copy has them for. */
+    /** Restores the data, and any volume secrets that the copy contains. */
     void restore(Copy copy, Target target, Call call) throws HostException;
 
     /** The snapshots that services took, newest first. */

@@ -5,7 +5,10 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
-/** Moves files between two datasets of a pool that has no room to hold them twice. The source must be expendable. */
+/**
+ * Moves files between two datasets of a pool that has no room to hold them twice. The source's data is destroyed as it
+ * is copied.
+ */
 record LargeFiles(Exec exec, Path from, Path to) {
     private static final long MEBIBYTE = 1 << 20;
 

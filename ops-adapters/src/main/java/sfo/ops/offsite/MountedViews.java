@@ -30,7 +30,10 @@ import sfo.protocol.json.Json;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Volume;
 
-/** Mounts a copy-on-write view of a served volume. Only the blocks that clients overwrite meanwhile take space. */
+/**
+ * Mounts a copy-on-write view of a served volume. The view takes space only for the blocks that clients overwrite while
+ * it exists.
+ */
 public final class MountedViews implements SyncViews {
     private static final Logger LOG = LoggerFactory.getLogger(MountedViews.class);
 
@@ -45,7 +48,7 @@ public final class MountedViews implements SyncViews {
     private final Set<String> outOfSpace = ConcurrentHashMap.newKeySet();
 
     /**
-     * Deletes the saved blocks of views that ended with a power cut.
+     * Deletes the saved blocks of any views that a power cut left behind.
      *
      * @param data the directory for saved blocks
      * @param run a directory that is cleared at boot
@@ -153,7 +156,10 @@ public final class MountedViews implements SyncViews {
                 point(key).toString());
     }
 
-    /** Ends the sync's commands before the saved blocks fill their store, or the disk that also holds the journal. */
+    /**
+     * Watches the free space, and ends the sync's commands before the saved blocks fill their store or the underlying
+     * disk. That disk also holds the agent's journal.
+     */
     private void watchSpace(String key, String tag) {
         CountDownLatch closed = new CountDownLatch(1);
         watched.put(key, closed);

@@ -94,7 +94,7 @@ record RsyncSource(Exec exec, Place place, String location) implements CopySourc
                                 .toList());
     }
 
-    /** Returns the files that do not match the manifest, and discards them. */
+    /** Downloads the copy's metadata files. Discards those that do not match the manifest, and returns their names. */
     private List<String> fetchMetadata(Copy copy, Path into, Call call) throws HostException {
         files().fetch(List.of(RsyncCopy.META + "/***"), into, call);
         Path directory = into.resolve(RsyncCopy.META);
@@ -138,7 +138,7 @@ record RsyncSource(Exec exec, Place place, String location) implements CopySourc
             fetchMetadata(copy, scratch.path(), call);
             Path secrets = scratch.path().resolve(RsyncCopy.META).resolve(RsyncCopy.SECRETS);
             for (Volume volume : copy.manifest().group().volumes()) {
-                // If the original first volume is not restored, put its passwords on the new first volume.
+                // If this volume is not part of the restored group, put its secrets on the group's first volume.
                 Volume home = target.group()
                         .volume(volume.name())
                         .orElse(target.group().volumes().get(0));

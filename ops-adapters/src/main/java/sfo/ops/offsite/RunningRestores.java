@@ -26,7 +26,10 @@ public final class RunningRestores {
         void run(Call call) throws HostException;
     }
 
-    /** @param run a directory that is cleared at boot, with a file for each group whose commands may be running */
+    /**
+     * @param run a directory that is cleared at boot. It holds a marker file for each group whose restore commands may
+     *     be running
+     */
     public RunningRestores(Exec exec, Path run) {
         this.exec = exec;
         this.run = run;
@@ -57,7 +60,7 @@ public final class RunningRestores {
         }
     }
 
-    /** Ends the group's restore, and admits none during the work. */
+    /** Stops the group's restore, and runs {@code work} while no new restore can start. */
     void without(String group, Call call, Work work) throws HostException {
         synchronized (lock(group)) {
             stopping.add(group);

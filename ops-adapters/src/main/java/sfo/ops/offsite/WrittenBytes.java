@@ -8,7 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import sfo.ops.exec.DaemonThreads;
 
-/** Reports how much of a volume's free space has been filled, which works for rsync and for streams alike. */
+/**
+ * Reports a restore's progress as the drop in the volume's free space. This works for both rsync and snapshot streams.
+ */
 final class WrittenBytes {
     private static final Executor NEXT_SECOND =
             CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, DaemonThreads.pool("restore-progress"));
@@ -24,7 +26,7 @@ final class WrittenBytes {
         this.progress = progress;
     }
 
-    /** Reports now, and then each change until it is stopped. */
+    /** Reports the progress now, and again after each change until this reporter is stopped. */
     void report() {
         long free = root.getFreeSpace();
         synchronized (this) {

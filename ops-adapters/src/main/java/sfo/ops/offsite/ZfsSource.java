@@ -26,8 +26,8 @@ import sfo.protocol.model.Names;
 import sfo.protocol.model.Volume;
 
 /**
- * Received ZFS datasets. A stream cannot replace the mounted root of a volume, so the root dataset is received under a
- * temporary name, and its files are moved into the volume.
+ * Restores from datasets that {@code zfs receive} created. A stream cannot replace the mounted root of a volume, so the
+ * root dataset is received under a temporary name, and its files are moved into the volume.
  */
 record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
     private String dataset() {
@@ -43,7 +43,7 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
         return CopySource.newestFirst(new PoolVolume(exec, there(), dataset(), Path.of("/")).names(call));
     }
 
-    /** Finds the newest snapshot with a manifest, which is added only after all its datasets have arrived. */
+    /** Finds the newest snapshot that has a manifest. A sync adds the manifest only after all datasets have arrived. */
     @Override
     public List<Copy> find(Call call) throws HostException {
         for (String snapshot : snapshots(call)) {
@@ -180,8 +180,8 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
 
     private void moveFiles(String received, String path, CopySource.Target target, Call call) throws HostException {
         Volume volume = target.volume();
-        // Mount the dataset inside the volume only if the volume has its own pool. Any other mount there would block a
-        // move.
+        // Mount the dataset inside the volume only if the volume has its own pool. On other volumes, the nested mount
+        // would block a move of the group.
         Path from = volume.hasPool()
                 ? target.root().resolve(".sfo/received")
                 : Path.of("/run/sfo-restore", target.group().name(), volume.name());

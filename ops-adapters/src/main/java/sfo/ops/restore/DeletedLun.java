@@ -24,7 +24,8 @@ record DeletedLun(Exec exec, LunFile file) {
     private static final int BLOCK = 64 << 10;
 
     /**
-     * Copies the file to a new link. The first pass runs while it is served, so that a failure loses nothing.
+     * Copies the deleted file to a new name on the volume. The first pass runs while the LUN is still served, so that a
+     * failed copy loses no data. A second pass copies any changes after the writes have stopped.
      *
      * @param stop ends all writes to the file
      */

@@ -22,16 +22,17 @@ import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.FileId;
 
 /**
- * A LUN's file and its hard links in {@code .sfo/luns}. A link keeps the served data on the volume, and on its replica,
- * when the file is replaced or deleted. Its name identifies the inode, which distinguishes it from a restored copy.
+ * A LUN's file and its hard links in {@code .sfo/luns}. If the file is replaced or deleted, the link keeps the served
+ * data on the volume and its replica. The link's name identifies the inode, so the real link can be told from a copy
+ * that was restored from a backup.
  *
- * @param root the top of the volume, or of the nested subvolume or dataset that has the file
+ * @param root the top of the volume, or of the nested subvolume or dataset that contains the file
  */
 record LunFile(Path root, Path path) {
     private static final Logger LOG = LoggerFactory.getLogger(LunFile.class);
     /**
-     * How long a restored copy of a link is kept. A restore that preserves hard links needs that copy until it reaches
-     * the LUN's file.
+     * How long to keep a copy of a link that a backup tool has restored. A tool that preserves hard links needs that
+     * copy later, to create the LUN's file as a link to it.
      */
     private static final Duration LONGEST_RESTORE = Duration.ofDays(1);
 
@@ -52,8 +53,8 @@ record LunFile(Path root, Path path) {
     }
 
     /**
-     * The path at which a replacement file is kept, after the original was put back, until the operator chooses between
-     * them.
+     * Where a file that replaced the LUN's file is moved when the original is put back. It stays there until the
+     * operator chooses which version to use.
      */
     Path restored() {
         return Path.of(path + ".sfo-restored");
@@ -97,7 +98,10 @@ record LunFile(Path root, Path path) {
         return links().resolve(prefix(served) + UUID.randomUUID());
     }
 
-    /** The file that was served when the volume was last mounted, if its server was not stopped in an orderly way. */
+    /**
+     * The file that was served when the volume was last mounted. It is known only if the server stopped uncleanly and
+     * left its link behind.
+     */
     Optional<FileId> lastServed() throws HostException, IOException {
         TreeMap<FileTime, Path> byTime = new TreeMap<>();
         for (Path entry : entries()) {
@@ -128,7 +132,10 @@ record LunFile(Path root, Path path) {
                 restored());
     }
 
-    /** Renames a version that is not served, if it exists, and returns its new path. */
+    /**
+     * Moves an unserved version of the LUN's file to an unused name. Returns the new path; empty if the version does
+     * not exist.
+     */
     Optional<Path> setAside(Path version) throws IOException {
         return Files.exists(version, LinkOption.NOFOLLOW_LINKS)
                 ? Optional.of(Files.move(version, unused()))

@@ -19,7 +19,10 @@ import sfo.ops.exec.Durable;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.FileId;
 
-/** Records which file each LUN of a group is served from, and keeps a link to that file. Only one thread may change it. */
+/**
+ * Records which file each LUN of a group is served from, and keeps a hard link to that file. All changes must come from
+ * a single thread.
+ */
 final class LunLinks {
     private static final Logger LOG = LoggerFactory.getLogger(LunLinks.class);
 
@@ -74,7 +77,7 @@ final class LunLinks {
         ids.write(known);
     }
 
-    /** Creates the links that are missing. They are on disk when it returns. */
+    /** Creates the missing links, and flushes them to disk before returning. */
     void link(Collection<LunFile> files) throws HostException, IOException {
         boolean threatened = hasNewTransfer(files);
         Set<Path> changed = new HashSet<>();
@@ -146,8 +149,8 @@ final class LunLinks {
     }
 
     /**
-     * Removes the links of other LUNs that a crash left behind, unless that would delete the only remaining copy of the
-     * data.
+     * Removes links that a crash left behind and that belong to none of these files. Keeps a link if it is the last
+     * reference to its data.
      */
     static void removeOthers(Collection<LunFile> files) throws HostException, IOException {
         Set<String> prefixes = files.stream().map(LunFile::prefix).collect(Collectors.toSet());

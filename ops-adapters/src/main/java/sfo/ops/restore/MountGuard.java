@@ -10,11 +10,11 @@ import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Resource.ImportedPool;
 import sfo.protocol.plan.Resource.MountedVolume;
 
-/** Protects a volume's {@link StateDirectory} from its mount, or its pool's import, until its release. */
+/** Protects a volume's {@link StateDirectory} for as long as the volume is mounted or its pool is imported. */
 final class MountGuard<R extends Resource> extends Guard<R> {
     private final BiFunction<String, String, StateDirectory> directories;
 
-    /** @param directories by group and volume */
+    /** @param directories returns the state directory for a group and volume */
     MountGuard(Adapter<R> inner, BiFunction<String, String, StateDirectory> directories) {
         super(inner);
         this.directories = directories;

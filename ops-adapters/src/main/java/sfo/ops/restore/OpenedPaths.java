@@ -12,7 +12,10 @@ import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.FileId;
 
-/** The share directories and state files that a running SMB or NFS server has opened. The record ends with the server. */
+/**
+ * The share directories and state files that a running SMB or NFS server has opened. The list is discarded when the
+ * server stops.
+ */
 record OpenedPaths(GroupServers.Server server) {
     private FileIds ids() {
         return new FileIds(server.file("opened.json"));

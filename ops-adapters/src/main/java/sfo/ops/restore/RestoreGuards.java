@@ -55,7 +55,7 @@ public final class RestoreGuards implements Restores, AutoCloseable {
     private final Map<String, ServedLuns> luns = new ConcurrentHashMap<>();
     private volatile Consumer<String> probe = group -> {};
 
-    /** @param run a directory that is gone after a boot */
+    /** @param run a directory that is cleared at boot */
     public RestoreGuards(Exec exec, GroupServers servers, Path run, BiFunction<String, String, Path> mountPoints) {
         this.exec = exec;
         this.servers = servers;
@@ -68,7 +68,7 @@ public final class RestoreGuards implements Restores, AutoCloseable {
         probe = listener;
     }
 
-    /** The adapter with its guard, if its kind has one. */
+    /** Wraps the adapter in the guard for its kind of resource. Returns it unchanged if that kind has no guard. */
     @SuppressWarnings("unchecked") // The adapter's kind is checked first.
     public <R extends Resource> Adapter<R> around(Adapter<R> adapter) {
         Class<?> kind = adapter.kind();
@@ -110,14 +110,14 @@ public final class RestoreGuards implements Restores, AutoCloseable {
         }
     }
 
-    /** Protects a change that the agent has just made in a {@code .sfo} directory. */
+    /** Saves a change that the agent has just made in a {@code .sfo} directory, so that a restore cannot undo it. */
     public void onStateChanged(Path state) {
         Optional.ofNullable(directories.get(state.getParent())).ifPresent(StateDirectory::awaitSaved);
     }
 
     /**
-     * Adds findings about replaced LUN files and share directories to those about offline resources. A LUN whose
-     * original file is kept is reported as replaced instead of offline.
+     * Returns the findings in {@code offline}, plus findings about replaced LUN files and share directories. If a LUN's
+     * original file is still kept, the LUN is reported as replaced instead of offline.
      */
     public List<Reason> report(GroupDefinition group, List<Reason> offline) throws HostException {
         try {

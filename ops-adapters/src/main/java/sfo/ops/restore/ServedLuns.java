@@ -32,8 +32,9 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.IscsiServer;
 
 /**
- * Coordinates a group's iSCSI server with its {@link LunLinks}. Initiators see the same data until an operator chooses a
- * replacement, because a disk that changes under a mounted file system corrupts it.
+ * Coordinates a group's iSCSI server with its {@link LunLinks}. If a LUN's file is replaced, initiators keep seeing the
+ * old data until an operator chooses the new file. Switching files at once would corrupt a file system that an
+ * initiator has mounted.
  */
 final class ServedLuns {
     private static final Logger LOG = LoggerFactory.getLogger(ServedLuns.class);
@@ -47,8 +48,8 @@ final class ServedLuns {
     private final LunLinks links;
     private final Worker worker;
     /**
-     * Set only under this object's lock, which guards every change of the server, so that a released server never
-     * restarts.
+     * The running server. This object's lock guards both this field and every change to the server, so that a server is
+     * never restarted after its release.
      */
     private volatile Optional<Running> running = Optional.empty();
 
@@ -209,7 +210,7 @@ final class ServedLuns {
                 && file.toFile().length() >= lun.bytes();
     }
 
-    /** tgtd's descriptors, by what they have open. */
+    /** tgtd's file descriptors in {@code /proc}, keyed by the path of the open file. */
     private Map<Path, Path> descriptors(IscsiServer server) throws HostException {
         GroupServers.Server tgt = servers.server(server.group(), "iscsi");
         Long pid = Files.exists(tgt.folder()) ? servers.programs(tgt).get("tgtd") : null;
@@ -240,7 +241,7 @@ final class ServedLuns {
         worker.wake();
     }
 
-    /** Returns where the version that is not served is kept, if there is one. */
+    /** Serves the chosen version of the LUN's file. Returns the path at which the other version is kept, if any. */
     Optional<Path> resolve(LunFile file, Lun lun, Restores.LunVersion version, Call call) throws HostException {
         return worker.get(
                 () -> {

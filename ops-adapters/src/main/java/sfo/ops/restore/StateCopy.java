@@ -28,16 +28,16 @@ import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.FileId;
 
 /**
- * A copy of a volume's {@link StateFile}s in the run directory. Changes by the files' owners are copied, and changes by
- * a restore are undone. A restore is recognised by a deleted file, a database with a new inode, or a modification time
- * that has gone back. Not thread-safe.
+ * Keeps a copy of a volume's {@link StateFile}s in the run directory. Changes by the servers and the agent are saved to
+ * the copy. Changes caused by restoring a backup are undone from the copy. A restore is recognised by a deleted file, a
+ * database with a new inode, or a modification time that has gone back. Not thread-safe.
  */
 final class StateCopy {
     private static final Logger LOG = LoggerFactory.getLogger(StateCopy.class);
     private static final Path TOP = Path.of("");
     /**
-     * How old a change must be before it is accepted as legitimate. A restore is recognised by the modification time,
-     * which copying tools set last.
+     * How old a change must be before it is accepted as legitimate. A restored file looks new at first, because copying
+     * tools set the old modification time last.
      */
     private static final Duration SETTLED = Duration.ofMillis(300);
 
@@ -52,7 +52,7 @@ final class StateCopy {
     private boolean unsettled;
     private boolean trusted;
 
-    /** @param watch is given each directory before it is read, relative to {@code .sfo} */
+    /** @param watch called with each directory's path, relative to {@code .sfo}, before the directory is read */
     StateCopy(Exec exec, Path point, Path home, Consumer<Path> watch) {
         this.exec = exec;
         this.point = point;
@@ -64,7 +64,7 @@ final class StateCopy {
     }
 
     /**
-     * Returns false if a change was too recent to be judged.
+     * Saves legitimate changes and undoes those of a restore. Returns false if a change was too recent to classify.
      *
      * @param ownChange whether the recent changes are known to be the agent's
      */
@@ -149,8 +149,8 @@ final class StateCopy {
         FileId id = ids.get(path.toString());
         return switch (kind) {
             case CONSTANT -> Files.mismatch(file, saved.resolve(path)) >= 0;
-            // A replaced database that was written to afterwards does not count as restored, because Samba does the
-            // same when it converts the format.
+            // A database that was replaced and then written to does not count as restored. Samba itself replaces and
+            // writes a database when it converts the format.
             case DATABASE ->
                 wentBack(path) || (id != null && !id.isAt(file) && !isRecent(file) && !wasLastWritten(file));
             default -> wentBack(path);

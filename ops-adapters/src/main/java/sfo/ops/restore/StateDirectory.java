@@ -23,7 +23,7 @@ final class StateDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(StateDirectory.class);
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
-    /** @param inFile false for a ZFS pool, which has its claim in a property */
+    /** @param inFile whether the claim is stored in a file; false for a ZFS pool, which stores it in a property */
     record Served(Claim claim, boolean inFile) {}
 
     private final Path point;
@@ -36,7 +36,7 @@ final class StateDirectory {
     private final StateCopy copy;
     private final Worker.Task afterCheck;
 
-    /** @param home a directory that is gone after a boot */
+    /** @param home a directory that is cleared at boot */
     StateDirectory(Exec exec, DirectoryEvents events, Path point, Path home, Worker.Task afterCheck) {
         this.point = point;
         this.home = home;
@@ -63,15 +63,15 @@ final class StateDirectory {
 
     void start(Served now) throws HostException {
         if (!served().equals(Optional.of(now))) {
-            // Discard a copy from another claim: an earlier release may have served the volume since, without updating
-            // it.
+            // Discard a copy that was made under another claim. An older agent release may have served the volume since
+            // then without updating the copy.
             RunFiles.delete(home);
             RunFiles.write(served, Json.text(now));
         }
         worker.wake();
     }
 
-    /** Undoes a restore that has not been noticed yet, as when the agent was stopped. */
+    /** Undoes changes from a restore that has gone unnoticed, for example because the agent was stopped. */
     void repair(Served expected, Call call) throws HostException {
         if (served().equals(Optional.of(expected))) {
             worker.attempt(this::check, call.atMost(PATIENCE));

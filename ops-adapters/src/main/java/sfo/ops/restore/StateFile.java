@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The kinds of files in {@code .sfo} that a restore must not change, by how their owners write them. */
+/** The files in {@code .sfo} that a restore must not change, classified by how they are normally written. */
 enum StateFile {
     /** Written once. */
     CONSTANT("identity|adopted"),

@@ -14,12 +14,12 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
-/** Runs one guard's tasks in order, on a thread that callers can give up on when the volume hangs. */
+/** Runs one guard's tasks in order on a separate thread, so that callers can time out if the volume hangs. */
 final class Worker {
     private static final Logger LOG = LoggerFactory.getLogger(Worker.class);
     /**
-     * The delay before a check, which lets a burst of changes end first. Recreating a file in the middle of {@code rm
-     * -r} would make that fail.
+     * The delay before a check, which lets a burst of changes end first. Recreating a file while {@code rm -r} is
+     * running would make that command fail.
      */
     private static final Duration DELAY = Duration.ofMillis(100);
 

@@ -27,8 +27,11 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.SnapshotName;
 
 /**
- * The snapshots of one volume on this host. Where snapshots are images, a restore saves the files that it replaces on the
- * volume instead, so that the survivor of a failover has them. They count as a snapshot too.
+ * The snapshots of one volume on this host.
+ *
+ * <p>If the volume's snapshots are image files, a restore does not take a snapshot first. Instead it saves the files
+ * that it replaces on the volume itself, so that they survive a failover. Each set of saved files is also listed as a
+ * snapshot.
  */
 record Catalog(Place place, SnapshotAccess access, String group, String volume) {
     private static final String SAVED = ".sfo/replaced";

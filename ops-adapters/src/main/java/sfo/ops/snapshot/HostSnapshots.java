@@ -113,7 +113,10 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
         return new RestoreSaga(catalog, exec, scratch(catalog), faults, lock(catalog), progress, call);
     }
 
-    /** Ties restores and mounted snapshots to the adapter that mounts their volume. Returns other adapters unchanged. */
+    /**
+     * Wraps an adapter that mounts volumes, so that restores resume after a mount, and snapshots are released before an
+     * unmount. Returns other adapters unchanged.
+     */
     public <R extends Resource> Adapter<R> around(Adapter<R> adapter) {
         Class<?> kind = adapter.kind();
         return kind == Resource.MountedVolume.class || kind == Resource.ImportedPool.class
@@ -149,7 +152,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
         return state.isPresent();
     }
 
-    /** Ends all use of the volume's snapshots, and then unmounts it. */
+    /** Ends all use of the volume's snapshots, and then unmounts the volume. */
     void release(String group, String volume, Call call, Work<?> unmount) throws HostException {
         Catalog catalog = catalog(group, volume);
         try {
@@ -245,7 +248,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
         List<SnapshotView> views = new ArrayList<>();
         try {
             for (String id : catalog.ids(call)) {
-                // Operators may not use the snapshots that replication takes.
+                // Hide the snapshots that replication takes, because operators must not use them.
                 if (volume.dataset().isEmpty() || !id.startsWith(SnapshotName.RESERVED)) {
                     views.add(catalog.view(id, self, call));
                 }

@@ -15,7 +15,7 @@ import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.protocol.peer.SnapshotRequest;
 
-/** Both ends of copying an image between appliances. Holes are not sent. */
+/** The sending and receiving sides of copying a snapshot image between appliances. Holes are not sent. */
 final class ImageTransfer {
     private static final int CHUNK = 512 << 10;
 
@@ -63,7 +63,10 @@ final class ImageTransfer {
         }
     }
 
-    /** Refuses a chunk that lies outside the rest of the image, or that would make the transfer repeat its request. */
+    /**
+     * Decodes a chunk. Rejects it if it starts before the requested offset, ends beyond the image, or makes no
+     * progress.
+     */
     private static byte[] decode(SnapshotRequest.Chunk chunk, long asked) throws IOException {
         String damaged = "the peer sent a damaged part of the image for offset " + asked;
         try {

@@ -29,7 +29,7 @@ import sfo.ops.volume.fs.SnapshotMounts;
 import sfo.ops.volume.fs.SubvolumeTree;
 import sfo.ops.volume.fs.Zfs;
 
-/** Reaches the snapshots of btrfs and ZFS, and images. */
+/** Accesses btrfs snapshots, ZFS snapshots and snapshot images on a Linux host. */
 public final class LinuxSnapshotAccess implements SnapshotAccess {
     private static final Duration POLL = Duration.ofMillis(100);
 
@@ -157,7 +157,8 @@ public final class LinuxSnapshotAccess implements SnapshotAccess {
         Path root = mountPoints.apply(group, volume);
         Optional<String> dataset = dataset(root);
         if (dataset.isPresent()) {
-            // Setting a property commits the whole pool. zfs-fuse ignores syncfs.
+            // Flush by setting a property, which commits the whole pool. syncfs would not work, because zfs-fuse
+            // ignores it.
             zfs.set("sfo:flushed", Instant.now().toString(), dataset.get(), call);
         } else {
             exec.need(call, "sync", "--file-system", root.toString());

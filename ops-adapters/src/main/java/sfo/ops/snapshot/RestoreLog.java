@@ -36,8 +36,8 @@ public record RestoreLog(Path root) {
     }
 
     /**
-     * The unfinished restore, if any. One that has ended is ignored, even if a backup of {@code .sfo} brings its log
-     * back.
+     * The unfinished restore, if any. Ignores a restore that has already ended, even if its log has reappeared from a
+     * backup of {@code .sfo}.
      */
     Optional<RestoreState> unfinished() throws HostException {
         return !Files.exists(current())
@@ -96,7 +96,7 @@ public record RestoreLog(Path root) {
                 .toList();
     }
 
-    /** A resource's path, and where the symbolic links in it lead. */
+    /** A resource's path as written, and the same path with symbolic links resolved. */
     Stream<Path> places(String path) {
         Path named = Tree.TOP.resolve(path).normalize();
         try {
@@ -110,8 +110,8 @@ public record RestoreLog(Path root) {
     }
 
     /**
-     * Stores the state, and reserves space for the next record, because a step may fill the volume. The reserve is
-     * recreated each time, because deleting one that is in a snapshot would free nothing.
+     * Stores the state, and reserves space for the next record, because a step may fill the volume. The reserve file is
+     * recreated each time: a snapshot may hold the old file's blocks, so deleting it would free no space.
      */
     void write(RestoreState state) throws IOException {
         Path reserve = root.resolve(".sfo/snapshot-restore.reserve");

@@ -29,7 +29,10 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.SnapshotName;
 import sfo.protocol.plan.Phase;
 
-/** Runs a restore from its stored state until it ends or cannot continue. Each intent is on the volume before its step runs. */
+/**
+ * Runs a restore from its stored state until it ends or cannot continue. Each step is logged on the volume before it
+ * runs.
+ */
 record RestoreSaga(
         Catalog catalog,
         Exec exec,
@@ -64,7 +67,10 @@ record RestoreSaga(
         return finish(state);
     }
 
-    /** Continues without an operator, unless an older release may have served the half-restored data meanwhile. */
+    /**
+     * Resumes an interrupted restore automatically, unless a member with an older release could have served the
+     * half-restored data in the meantime.
+     */
     void resume(RestoreState state, Claim claim) throws IOException, HostException {
         boolean overwrites = state.stage() == RestoreState.Stage.COPY || state.stage() == RestoreState.Stage.ROLL_BACK;
         if (!state.request().uncheckedMembers()

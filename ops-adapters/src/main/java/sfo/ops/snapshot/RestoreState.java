@@ -17,9 +17,9 @@ import sfo.protocol.model.SnapshotName;
 /**
  * The stored state of a restore.
  *
- * @param stage what is to be done next, or the outcome
- * @param undo the snapshot that holds, or will hold, what is replaced
- * @param wasAbsent whether that snapshot lacks the destination
+ * @param stage the next step, or the outcome
+ * @param undo the snapshot in which the replaced data is saved
+ * @param wasAbsent whether the destination path is missing from the undo snapshot
  * @param error why the restore is being rolled back, or cannot continue
  */
 record RestoreState(

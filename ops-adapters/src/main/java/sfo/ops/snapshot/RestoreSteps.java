@@ -31,7 +31,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.SnapshotName;
 
-/** The work of a restore on the files. Each step can be repeated after an interruption, also on another appliance. */
+/** The file operations of a restore. Each step can be repeated after an interruption, even on another appliance. */
 record RestoreSteps(
         Catalog catalog, SnapshotRestore request, Exec exec, Path scratch, Cancellation cancellation, Call call) {
     static final String LIVE = SnapshotMounts.LIVE;
@@ -330,7 +330,7 @@ record RestoreSteps(
                     Files.delete(staging.root().resolveSibling(""));
                 }
             } catch (NoSuchFileException neverCreated) {
-                // Only a nested subvolume or dataset can lack the directory.
+                // Nothing to remove: a nested subvolume or dataset may have no .sfo directory.
             }
         } finally {
             removeViews(catalog, call);

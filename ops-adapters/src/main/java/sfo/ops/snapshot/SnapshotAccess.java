@@ -12,7 +12,10 @@ import sfo.ops.autoservice.Snapshots;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.snapshot.files.Hints;
 
-/** What differs between a real host and an embedded one. {@code root} is where a volume's files are. */
+/**
+ * The snapshot operations that differ between a real host and an embedded one. In all methods, {@code root} is the
+ * volume's top directory.
+ */
 public interface SnapshotAccess {
     /** Empty unless the volume is mounted here. */
     Optional<Path> root(String group, String volume) throws HostException;
@@ -22,7 +25,7 @@ public interface SnapshotAccess {
         return true;
     }
 
-    /** The time of a snapshot whose name does not tell it. */
+    /** When the snapshot was taken. Used if its name contains no timestamp. */
     Instant takenAt(Snapshots store, Path root, String id, Call call) throws IOException, HostException;
 
     void mount(Snapshots store, Path root, String id, Path point, Call call) throws IOException, HostException;
@@ -37,7 +40,7 @@ public interface SnapshotAccess {
 
     void unmount(Path point, Call call) throws IOException, HostException;
 
-    /** Removes all views of the volume, even if they are in use. */
+    /** Unmounts the volume's snapshots and temporary bind mounts, even if they are in use. */
     void evict(Path root, Call call) throws IOException, HostException;
 
     /** Removes what a crash has left in the file system. */
@@ -55,7 +58,10 @@ public interface SnapshotAccess {
     /** Makes the changes to the volume durable, also on a synchronous replica. */
     void flush(String group, String volume, Call call) throws HostException;
 
-    /** Returns when the servers of these resources have taken note of the volume's {@link RestoreLog}. */
+    /**
+     * Waits until the servers of these resources have taken them offline or online as the volume's {@link RestoreLog}
+     * requires.
+     */
     default void awaitServers(String group, List<String> resources, Cancellation cancellation, Call call)
             throws HostException {}
 }

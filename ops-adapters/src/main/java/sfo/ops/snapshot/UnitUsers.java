@@ -11,7 +11,10 @@ import sfo.ops.exec.ProcFs;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.model.ReasonCode;
 
-/** Finds a group's systemd units that use the files to be replaced. A restore stops only shares and LUNs. */
+/**
+ * Refuses a restore if one of the group's systemd units may be using the files to be replaced. A restore takes shares
+ * and LUNs offline, but does not stop units.
+ */
 final class UnitUsers {
     private UnitUsers() {}
 

@@ -1,4 +1,7 @@
-/** Lists, mounts and restores the snapshots of volumes. A restore keeps its log on the volume, so it follows a failover. */
+/**
+ * Lists, mounts and restores the snapshots of volumes. A restore keeps its log on the volume, so that it can continue
+ * after a failover.
+ */
 @NullMarked
 package sfo.ops.snapshot;
 

@@ -157,7 +157,8 @@ public record Backing(Path path, Volume volume) {
     }
 
     /**
-     * Throws if the host uses the backing directly, as after a mount from fstab. Such writes would bypass the mirror.
+     * Throws if the host uses the backing directly, for example through a mount from fstab. The host's writes would
+     * bypass the mirror.
      */
     public void needFree() throws HostException {
         if (isUsed()) {

@@ -2,7 +2,7 @@ package sfo.ops.snapshot.files;
 
 import sfo.ops.api.HostException;
 
-/** Lets long work end when its volume is released. */
+/** Cancels a long-running job when its volume is released. */
 @FunctionalInterface
 public interface Cancellation {
     /** @throws HostException if the work must end */

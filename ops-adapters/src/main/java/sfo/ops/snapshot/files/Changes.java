@@ -50,7 +50,7 @@ public final class Changes {
 
     private final DataOutputStream out;
     private Optional<Map<Path, Set<Path>>> hinted = Optional.empty();
-    /** The hinted paths for which all other hard links are known and hinted too. */
+    /** The paths from the hints whose hard links are all known and included in the hints. */
     private Set<Path> resolved = Set.of();
     /** Whether a changed file may have hard links that the hints omit, as for a file in a renamed directory. */
     private boolean unresolvedLinks;

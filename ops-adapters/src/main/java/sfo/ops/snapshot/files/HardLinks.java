@@ -10,14 +10,17 @@ import java.util.Optional;
 import java.util.Set;
 import sfo.ops.api.HostException;
 
-/** Finds the other names of changed files without a search. It trusts an answer only if that accounts for every link. */
+/**
+ * Finds the other hard links of changed files by asking the file system, instead of searching the tree. A result is
+ * used only if it accounts for the inode's whole link count.
+ */
 final class HardLinks {
     /** The number of lookups is limited, because each runs a command. */
     private static final int MAX_LOOKUPS = 200;
 
     private HardLinks() {}
 
-    /** The paths and all that are linked to them, in either tree; empty if some are unknown. */
+    /** The paths plus all their hard links in the source and target trees; empty if some links cannot be found. */
     static Optional<Set<Path>> complete(Selection selection, Set<Path> paths, Cancellation cancellation)
             throws IOException, HostException {
         record Lookup(Tree tree, long inode) {}

@@ -6,13 +6,19 @@ import java.util.Optional;
 import java.util.Set;
 import sfo.ops.api.HostException;
 
-/** What a file system knows about the changes since a snapshot. Without an answer, everything is compared. */
+/**
+ * What a file system knows about the changes since a snapshot. If a hint is unavailable, the caller compares
+ * everything.
+ */
 public interface Hints {
     Hints NONE = new Hints() {};
 
     record Range(long start, long end) {}
 
-    /** The paths that changed. It may omit the content of a renamed directory, and all but one link to a file. */
+    /**
+     * The paths that changed. The result may omit the content of a renamed directory, and may list only one of a file's
+     * hard links.
+     */
     default Optional<Set<Path>> paths() throws HostException {
         return Optional.empty();
     }

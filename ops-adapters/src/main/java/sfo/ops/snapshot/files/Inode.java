@@ -12,8 +12,8 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * The result of lstat(2). A file is unchanged since a snapshot if the two are equal: a client can set the modification
- * time back, but not the change time.
+ * The result of lstat(2). Comparing a live file's result with the snapshot's shows whether the file has changed. This
+ * uses the change time, because a client can set the modification time back.
  */
 public record Inode(long number, int mode, int links, long size, Instant changed) {
     static final Inode ABSENT = new Inode(0, 0, 0, 0, Instant.EPOCH);

@@ -13,11 +13,11 @@ import sfo.ops.api.HostException;
 /**
  * The part of a target tree that is to be made equal to its source.
  *
- * @param takenAt no later than the moment that the source shows
- * @param absent present if the source has only some files. It then has an empty file for each path to delete
- * @param excluded never read or changed
- * @param required kept if the source lacks them, because a share or LUN needs them
- * @param luns keep their inode, and never shrink
+ * @param takenAt when the source snapshot was taken, or an earlier time
+ * @param absent a tree with an empty file for each path to delete; present only if the source is a partial copy
+ * @param excluded the paths that are never read or changed
+ * @param required the paths that a share or LUN needs, which are kept even if the source lacks them
+ * @param luns the LUN files, which keep their inodes and never shrink
  * @param clones whether the two trees can share blocks
  */
 public record Selection(

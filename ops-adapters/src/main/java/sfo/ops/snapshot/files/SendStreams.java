@@ -95,7 +95,10 @@ public final class SendStreams {
         return Optional.empty();
     }
 
-    /** Returns the number of new ranges. A length of -1 reaches the end of the file. */
+    /**
+     * Adds a range, merging it with the previous one if they are adjacent. Returns the number of new list entries. A
+     * length of -1 means up to the end of the file.
+     */
     private static int add(Map<Long, List<Hints.Range>> all, long inode, long start, long length) {
         if (start < 0) {
             return 0;

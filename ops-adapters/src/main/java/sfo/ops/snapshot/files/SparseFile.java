@@ -65,7 +65,7 @@ public final class SparseFile implements AutoCloseable {
         return new SparseFile(file, FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS), 0);
     }
 
-    /** Creates a missing file, for its owner only. */
+    /** Opens a file for writing. A missing file is created with access for its owner only. */
     public static SparseFile writing(Path file) throws IOException {
         return new SparseFile(
                 file,

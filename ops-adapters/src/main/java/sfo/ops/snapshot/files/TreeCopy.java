@@ -16,8 +16,9 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 
 /**
- * Carries out {@link Changes}. rsync creates files and hard links, and sets owners, times, ACLs and extended attributes.
- * It cannot clone a file or copy given ranges, so that is done first. Repeating an interrupted copy is safe.
+ * Carries out {@link Changes}. rsync creates files and hard links, and sets owners, times, ACLs and extended
+ * attributes. rsync cannot clone a file or copy selected ranges, so this class does those things before it runs rsync.
+ * Repeating an interrupted copy is safe.
  *
  * @param owners whether to copy owners, ACLs and extended attributes
  */
@@ -41,7 +42,10 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
         copy(changes, selection, Changes.Change::inSource);
     }
 
-    /** Copies what {@link #apply} would replace, in the form that {@link Selection#absent} describes. */
+    /**
+     * Saves the files that {@link #apply} would replace in {@code files}. Records the paths that it would create in
+     * {@code absent}; see {@link Selection#absent}.
+     */
     public void save(Changes changes, Tree files, Tree absent) throws IOException, HostException {
         Tree live = changes.selection.target();
         Files.createDirectories(files.root());
