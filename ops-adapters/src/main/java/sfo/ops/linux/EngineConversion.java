@@ -18,9 +18,9 @@ import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 
 /**
- * Converts this appliance's replica of a built-in mirror into a managed DRBD resource, once the definition says so.
- * Until then the built-in mirror keeps running it, so the volume can be served at every point. Saving DRBD's record is
- * the commit.
+ * Converts this appliance's replica from the built-in mirror to a managed DRBD resource, once the volume's definition
+ * specifies DRBD. The built-in mirror runs the replica until it is converted, so the volume can be served at any point.
+ * Saving DRBD's record commits the conversion.
  */
 record EngineConversion(String self, QemuMirror builtIn, DrbdMirror drbd) {
     /** The volume's definition for the built-in mirror; empty once the local replica is converted. */
