@@ -41,7 +41,7 @@ public final class ChangeDetector {
         this.exec = exec;
         stampFile = record.sibling("stamp").toAbsolutePath();
         changed = new MarkerFile(
-                record.sibling("changed").toAbsolutePath(), "Another program wrote to this volume's backing.");
+                record.sibling("changed-outside").toAbsolutePath(), "Another program wrote to this volume's backing.");
         unverified = new MarkerFile(record.sibling("unverified"), "This volume's backing was unprotected for a time.");
         watcher = new GuardProcess(exec, "watch", run);
     }

@@ -20,6 +20,9 @@ import sfo.ops.Samples;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.fs.FileSystemFreeze;
+import sfo.ops.volume.guard.ChangeDetector;
+import sfo.ops.volume.guard.Trust;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.MirrorState.Role;
@@ -177,5 +180,14 @@ class DrbdDiskTest extends Sandbox {
         wasPrimary(Sync.REPLICATING);
         getGi = List.of("/nowhere/drbdadm");
         assertThatThrownBy(this::stepDown).hasMessageContaining("drbdadm");
+    }
+
+    @Test
+    void endingASnapshotKeepsTheRecordOfAnOutsideChange() throws Exception {
+        wasPrimary(Sync.REPLICATING);
+        ChangeDetector changes = new ChangeDetector(EXEC, side.file, dir);
+        changes.lowerTo(Trust.CHANGED);
+        new DrbdCopies.ForImage(EXEC, side, managed, new FileSystemFreeze(side.freeze(), () -> dir)).abandon(call());
+        assertThat(changes.trust()).isEqualTo(Trust.CHANGED);
     }
 }
