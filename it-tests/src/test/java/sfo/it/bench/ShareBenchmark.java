@@ -41,7 +41,10 @@ public final class ShareBenchmark {
 
     private ShareBenchmark() {}
 
-    /** Adds a volume, shares and LUNs to an empty group. Returns a client of the first export and one of the last. */
+    /**
+     * Adds a volume, shares and LUNs to an empty group. Returns two clients: one writes to the first NFS export,
+     * the other to the last.
+     */
     public static List<RunningClient> addShares(Cluster cluster, int shares, int luns) {
         Node a = cluster.home();
         int exports = (shares + 1) / 2;

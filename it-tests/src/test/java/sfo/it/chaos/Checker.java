@@ -145,8 +145,8 @@ final class Checker {
     }
 
     /**
-     * Checks that the address never has two owners. A client queries it ten times a second, so two owners would send
-     * alternating frames.
+     * Checks that two appliances never hold the failover address at once. A client queries it ten times a second,
+     * so both would reply, and their replies would alternate in the packet capture.
      */
     private void checkAddress() {
         Map<String, Long> lastFrame = new HashMap<>();

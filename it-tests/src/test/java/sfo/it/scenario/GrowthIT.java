@@ -21,7 +21,7 @@ import sfo.it.harness.Reply;
 import sfo.ops.exec.Exec;
 import sfo.testing.LongTest;
 
-/** Volumes and LUNs grow under a writing client. Growing a mounted ext4 is tested on machines. */
+/** Grows volumes and LUNs while a client writes. {@code KernelGrowthIT} covers growing a mounted ext4 file system. */
 @Tag("I4")
 @LongTest
 @Execution(CONCURRENT)

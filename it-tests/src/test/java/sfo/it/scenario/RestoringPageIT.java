@@ -94,7 +94,7 @@ class RestoringPageIT extends Scenario {
         assertThat(StockClients.of(cluster).smbError("docs", commands, LOGIN)).isEmpty();
     }
 
-    /** The file with its stream, owner and ACL, and the LUN's serial number and checksum. */
+    /** The content, alternate data stream, owner and ACL of reports/q1, then the LUN's serial number and checksum. */
     private String whatClientsSee() {
         return client().sh("""
     smbclient -s /dev/null -E %s -c 'get reports/q1 -; get reports/q1:notes -'

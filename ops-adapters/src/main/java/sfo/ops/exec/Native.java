@@ -312,7 +312,7 @@ public final class Native {
         }
     }
 
-    /** {@code fd} is the descriptor in the owning process, and {@code socket} its duplicate in this one. */
+    /** {@code fd} is the descriptor in the owning process, and {@code socket} this process's duplicate of it. */
     private static Optional<Tcp> bound(int fd, int socket, Duration limit) {
         ByteBuffer info = get(socket, TCP_INFO, TCP_INFO_BYTES);
         int state = info.get(STATE);

@@ -102,7 +102,10 @@ final class WriteProbe {
         return obstacle;
     }
 
-    /** Whether the current write has been waiting so long that the storage could also delay the server probes. */
+    /**
+     * Whether the probe's write has been pending for over two seconds. Storage this slow can also make the
+     * servers' health checks time out.
+     */
     boolean isSlow() {
         return probe.runningSince().stream()
                 .anyMatch(since ->

@@ -74,7 +74,8 @@ final class OfflineResources {
         for (String mount : mounts.values()) {
             try {
                 if (!AllocatedFiles.isMounted(Path.of(mount))) {
-                    // An unmounted volume must fail the whole operation, instead of taking single shares offline.
+                    // Report no faults, so that no share is taken offline. The unmounted volume must fail the
+                    // whole operation instead.
                     return faults;
                 }
             } catch (IOException e) {

@@ -120,7 +120,8 @@ final class SpareNic {
 
     void revert(ClosedInterface resource, String device, Facts before, Call call) throws HostException {
         if (!before.get(ClosedInterfaceAdapter.PLACE).equals(ON_HOST)) {
-            // The NIC was not on the host before this step, so leave it in place and only restore its down state.
+            // The NIC was not in the host's network namespace before this step, so do not move it there. Only set
+            // it down, unless it was up before.
             Optional<Ip.Link> moved = inGroupHost(resource, device, call);
             if (moved.isPresent() && !before.get(ClosedInterfaceAdapter.STATE).equals("up")) {
                 ip.act(

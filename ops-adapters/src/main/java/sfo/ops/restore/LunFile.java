@@ -133,8 +133,8 @@ record LunFile(Path root, Path path) {
     }
 
     /**
-     * Moves an unserved version of the LUN's file to an unused name. Returns the new path; empty if the version does
-     * not exist.
+     * Renames a version of the LUN's file that is not being served to {@code FILE.unused-N}. Returns the new path,
+     * or empty if that version does not exist.
      */
     Optional<Path> setAside(Path version) throws IOException {
         return Files.exists(version, LinkOption.NOFOLLOW_LINKS)

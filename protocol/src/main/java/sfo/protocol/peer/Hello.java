@@ -72,7 +72,7 @@ public record Hello(
         }
     }
 
-    /** Whether the incarnation {@code systemUid} of an actor system is a member of this appliance's cluster, and not downed. */
+    /** Whether this appliance's cluster has a member with this actor system UID that is not marked down. */
     public boolean lists(long systemUid) {
         return members.stream()
                 .anyMatch(member -> member.uid() == systemUid && !member.state().equals("down"));

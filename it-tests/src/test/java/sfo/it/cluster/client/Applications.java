@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Wait;
 
-/** Programs that keep running through a series of events. */
+/** Client programs that keep running while a test disrupts the cluster, for example with a failover. */
 public final class Applications {
     /** Longer than a full NFS grace period and a client's back-off together. */
     private static final Duration RECOVERY = Duration.ofMinutes(3);

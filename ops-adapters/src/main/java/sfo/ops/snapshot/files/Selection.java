@@ -14,7 +14,7 @@ import sfo.ops.api.HostException;
  * The part of a target tree that is to be made equal to its source.
  *
  * @param takenAt when the source snapshot was taken, or an earlier time
- * @param absent a tree with an empty file for each path to delete; present only if the source is a partial copy
+ * @param absent a tree that marks each path to delete with an empty file; given only for a partial copy
  * @param excluded the paths that are never read or changed
  * @param required the paths that a share or LUN needs, which are kept even if the source lacks them
  * @param luns the LUN files, which keep their inodes and never shrink

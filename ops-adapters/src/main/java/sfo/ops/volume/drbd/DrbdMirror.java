@@ -146,7 +146,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     /**
      * Returns the operations that create a DRBD volume from existing data.
      *
-     * @param devices inspects a device that no resource uses
+     * @param devices the delegate for a block device that belongs to no DRBD resource
      */
     public ExistingVolumes existingOn(ExistingVolumes devices) {
         return new DrbdExistingVolumes(this, devices);

@@ -85,7 +85,7 @@ public sealed interface Input {
     /** A server of this group has exited. */
     record ServerEnded() implements Input {}
 
-    /** The serving saga has probed its resources. */
+    /** The saga that brought the group up here has checked whether its resources are still in place. */
     record ResourcesProbed(String saga, List<Step> missing, List<String> problems) implements Input {}
 
     /** The serving saga has run the steps for its missing resources again. */
