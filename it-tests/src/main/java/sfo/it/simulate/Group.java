@@ -291,7 +291,7 @@ final class Group {
     /** Records that the operator confirmed something untrue, which excuses a later split brain or lost write. */
     void excuseMistake(String why) {
         if (excuse.isEmpty()) {
-            world.log("-- from here on on the operator's word" + label() + ": " + why);
+            world.log("-- an operator's decision suspends the checks" + label() + ": " + why);
             excuse = why;
             world.excused = true;
         }

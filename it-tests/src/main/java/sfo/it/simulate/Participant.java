@@ -753,7 +753,7 @@ final class Participant {
      * @param next runs when the request is answered */
     private void submit(OperatorRequest request, Runnable next) {
         if (node.answers() && !node.storable()) {
-            world.log(name + " refuses " + request.word() + group.label() + ": its disk takes nothing");
+            world.log(name + " refuses " + request.word() + group.label() + ": its disk is not writable");
         } else if (node.answers()) {
             String id = world.freshId();
             requests.put(id, request);
@@ -811,7 +811,7 @@ final class Participant {
             String commands = continuations.keySet().stream()
                     .map(id -> Optional.ofNullable(requests.get(id))
                             .map(OperatorRequest::word)
-                            .orElse("a wish for a mirror"))
+                            .orElse("a mirror request"))
                     .collect(Collectors.joining(", "));
             throw new World.Violation("I7", name + " never answered " + commands + group.label());
         }
