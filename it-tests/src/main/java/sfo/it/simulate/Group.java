@@ -325,7 +325,7 @@ final class Group {
                         .filter(Participant::isOpen)
                         .allMatch(participant ->
                                 participant == on(anyMember().claim().appliance()))) {
-            world.log("-- the operator's word" + label() + " has run its course");
+            world.log("-- the checks" + label() + " apply again");
             excuse = "";
             acceptLossAt(on(anyMember().claim().appliance()));
         }
