@@ -290,12 +290,16 @@ class NfsServerOnHostTest extends AdapterContract<NfsServer> {
                 .doesNotContain(dir.toString());
     }
 
+    /** Finds the processes before it kills any, because others may exit together with them. */
     private void kill(String name) throws Exception {
-        for (String pid : host.processes()) {
-            if (Files.readString(Path.of("/proc", pid, "comm")).startsWith(name)) {
-                ProcessHandle.of(Long.parseLong(pid)).orElseThrow().destroyForcibly();
-                until(() -> !host.processes().contains(pid));
-            }
+        List<ProcessHandle> found = host.processes().stream()
+                .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid)).stream())
+                .filter(process -> process.info().command().orElse("").endsWith("/" + name))
+                .toList();
+        assertThat(found).isNotEmpty();
+        for (ProcessHandle process : found) {
+            process.destroyForcibly();
+            until(() -> !host.processes().contains(Long.toString(process.pid())));
         }
     }
 
