@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,6 +39,8 @@ final class LioTargets {
     private static final Path TARGETS = ROOT.resolve("iscsi");
     private static final String ALIAS = "simple-failover ";
     private static final String EVERYONE = "ALL";
+    private static final Duration SESSION_CLOSING = Duration.ofMinutes(1);
+    private static final Duration SESSION_POLL = Duration.ofMillis(5);
     /** Parses a backstore's {@code info}. By default, its mode is O_DSYNC and it has no write cache. */
     private static final Pattern INFO = Pattern.compile("File: (.*?)\\s+Size: (\\d+)\\s+Mode: (\\S+)");
 
@@ -288,6 +292,7 @@ final class LioTargets {
             for (Path portal : folders(portalGroup.resolve("np"))) {
                 delete(portal);
             }
+            awaitSessionsClosed(portalGroup);
             for (Path lun : folders(portalGroup.resolve("lun"))) {
                 removeLun(portalGroup, lun);
             }
@@ -297,6 +302,22 @@ final class LioTargets {
             delete(portalGroup);
         }
         delete(TARGETS.resolve(iqn));
+    }
+
+    /**
+     * Waits until the kernel has freed every session of a disabled target. Disabling does not wait for a session that was
+     * already closing, and the kernel can crash if that session's portal group is removed first.
+     */
+    private static void awaitSessionsClosed(Path portalGroup) throws HostException {
+        Path count = portalGroup.resolveSibling("fabric_statistics/iscsi_instance/sessions");
+        long deadline = System.nanoTime() + SESSION_CLOSING.toNanos();
+        while (!read(count).equals("0") && Files.isDirectory(portalGroup)) {
+            if (System.nanoTime() - deadline > 0 || Thread.currentThread().isInterrupted()) {
+                throw new HostException(
+                        "the kernel iSCSI server has not closed the sessions of " + portalGroup + "; see: dmesg");
+            }
+            LockSupport.parkNanos(SESSION_POLL.toNanos());
+        }
     }
 
     private static void removeLun(Path portalGroup, Path lun) throws HostException {

@@ -53,7 +53,7 @@ abstract class ReplacedLunContract extends GuardedVolumeTest {
         guards.close(); // As with a stopped agent, nothing reacts until the next call.
     }
 
-    private void start() throws HostException {
+    final void start() throws HostException {
         guards.around(adapter()).apply(server(), call());
     }
 
@@ -62,7 +62,7 @@ abstract class ReplacedLunContract extends GuardedVolumeTest {
         guards.around(adapter()).revert(server(), Facts.NOTHING, call());
     }
 
-    private void io(String command) throws HostException {
+    final void io(String command) throws HostException {
         Exec.Output output = host.client(
                 "qemu-io",
                 "-f",
