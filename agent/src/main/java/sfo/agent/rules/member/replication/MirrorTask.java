@@ -78,8 +78,11 @@ public sealed interface MirrorTask {
 
     /** Ends a link of the primary, either because it leads to a former standby or because it must be re-established. */
     record Drop(Volume volume, String link) implements MirrorTask {
+        /** Stands for a link that is too new for its name to be known. */
+        static final String ANY_LINK = "*";
+
         public boolean appliesTo(MirrorState state) {
-            return state.link().equals(link) && state.sync() != Sync.SOLO;
+            return (link.equals(ANY_LINK) || state.link().equals(link)) && state.sync() != Sync.SOLO;
         }
     }
 

@@ -197,16 +197,21 @@ public final class ReplicationMachine {
         }
     }
 
-    /** A late answer from a former standby, or under a former claim, is ignored. */
+    /** Ignores a late answer: from a former standby, under a former claim, or after mirroring was disabled. */
     private void onTargetOpened(MirrorMessage.TargetOpened opened) {
         String name = opened.target().volume();
         boolean standalone = mirrors().stream().anyMatch(it -> it.volume().equals(name) && it.sync() == Sync.SOLO);
         assignment
                 .filter(it -> it.active() && standalone && it.claim().equals(opened.claim()))
-                .flatMap(it -> it.group()
-                        .volume(name)
-                        .filter(volume -> it.group().peersOf(self, volume).contains(opened.from())))
+                .flatMap(it -> it.group().volume(name).filter(volume -> shouldMirror(volume, opened.from())))
                 .ifPresent(volume -> run(new MirrorTask.Connect(volume, opened)));
+    }
+
+    private boolean shouldMirror(Volume volume, String peer) {
+        return assignment
+                .filter(it -> !it.unmirrored().contains(volume.name())
+                        && it.group().peersOf(self, volume).contains(peer))
+                .isPresent();
     }
 
     private void sendToStandby(MirrorState mirror, BiFunction<Volume, Claim, MirrorMessage> message) {
@@ -313,6 +318,11 @@ public final class ReplicationMachine {
                         .filter(it -> it.volume().equals(task.volume().name()) && isStandalone(it))
                         .forEach(this::sendWentSolo);
             }
+        } else if (task instanceof MirrorTask.Connect connect
+                && isActive()
+                && !shouldMirror(connect.volume(), connect.opened().from())) {
+            // End the new link, because mirroring was disabled or the standby was replaced during the handshake.
+            run(new MirrorTask.Drop(connect.volume(), MirrorTask.Drop.ANY_LINK));
         }
         read();
     }
