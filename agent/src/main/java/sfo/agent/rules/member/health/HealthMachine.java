@@ -35,6 +35,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
+import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Step;
@@ -166,7 +167,20 @@ public final class HealthMachine {
         long now = context.now().nanos();
         Duration age = Duration.ofNanos(now - current().seenAt().getOrDefault(fault.resource(), now));
         Ladder.Rung rung = Ladder.rung(fault, age, repairs(fault));
-        return rung == Ladder.Rung.REPAIR && repairNeedsVote(fault) ? Ladder.Rung.WAIT : rung;
+        return rung == Ladder.Rung.REPAIR && (repairNeedsVote(fault) || repairCutsHoldShort(fault, age))
+                ? Ladder.Rung.WAIT
+                : rung;
+    }
+
+    /**
+     * Whether restarting the storage daemon now would end the write hold early. The new daemon writes without its replica.
+     * Without the replica vote, an automatic failover assumes that no such write happens during the hold (I4).
+     */
+    private boolean repairCutsHoldShort(Fault fault, Duration age) {
+        return fault.kind() == Fault.Kind.DAEMON
+                && context.definition().autoFailover().isPresent()
+                && !context.journal().replicas().enforced()
+                && age.compareTo(Timings.WRITE_HOLD) < 0;
     }
 
     /** Whether a volume holds its writes for the replica vote. Whatever uses that volume then waits too. */
