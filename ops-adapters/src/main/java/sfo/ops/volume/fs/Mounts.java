@@ -15,9 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.DeviceRelease;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.IoCounters;
 import sfo.ops.exec.LoopDevice;
+import sfo.ops.exec.Native;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.nbd.NbdDevices;
 import sfo.protocol.model.Volume;
@@ -167,7 +169,7 @@ public final class Mounts {
         }
     }
 
-    /** Unmounts everything at {@code point}, and waits until the loop devices below are free. */
+    /** Unmounts everything at {@code point}, and waits until the devices below are free. */
     public static void unmount(Exec exec, Path point, Call call) throws HostException {
         long patience = System.nanoTime() + BUSY_RETRY.toNanos();
         List<Mount> there = stack(point);
@@ -184,7 +186,7 @@ public final class Mounts {
             if (output.ok() && left.size() == there.size()) {
                 throw new HostException("umount succeeded, but " + point + " is still mounted; see: findmnt " + point);
             } else if (output.ok()) {
-                freed(exec, top, call);
+                awaitRelease(exec, top, call);
             } else if (System.nanoTime() > patience || call.left().isZero()) {
                 throw new HostException(
                         "cannot unmount " + point + ": " + output.err().strip() + holders(point));
@@ -195,24 +197,43 @@ public final class Mounts {
         }
     }
 
-    private static void freed(Exec exec, Mount gone, Call call) throws HostException {
+    private static void awaitRelease(Exec exec, Mount gone, Call call) throws HostException {
         String source = gone.source();
-        if (gone.file().isEmpty() || !usedNowhere(source)) {
+        if (!source.startsWith("/dev/") || !usedNowhere(source)) {
             return;
         }
-        long begun = System.nanoTime();
-        boolean asked = false;
-        while (loopFile(source).equals(gone.file())) {
-            long waited = System.nanoTime() - begun;
-            if (!asked && waited > BUSY_RETRY.toNanos() / 2) {
-                exec.run(call, "losetup", "--detach", source);
-                asked = true;
-            }
-            if (waited > BUSY_RETRY.toNanos()) {
-                throw new HostException("loop device " + source + " is still in use after unmounting"
-                        + ProcFs.mountedElsewhere(source).orElse("; see: losetup -l"));
-            }
-            LockSupport.parkNanos(Duration.ofMillis(2).toNanos());
+        Path device = Path.of(source);
+        if (source.matches("/dev/loop\\d+")) {
+            awaitDetached(exec, gone, call);
+        } else if (!NbdDevices.HOST.isDead(source) && !DeviceRelease.await(device, () -> !isClaimed(device), call)) {
+            // The volume's engine decides whether this is an error, when it releases the device.
+            LOG.warn("{} is still in use after unmounting {}", source, gone.point());
+        }
+    }
+
+    private static boolean isClaimed(Path device) {
+        try {
+            return Native.isUsed(device);
+        } catch (IOException e) {
+            LOG.info("Not waiting for the release of {}: {}", device, e.getMessage());
+            return false;
+        }
+    }
+
+    private static void awaitDetached(Exec exec, Mount gone, Call call) throws HostException {
+        String source = gone.source();
+        Path loop = Path.of(source);
+        DeviceRelease.Condition detached =
+                () -> gone.file().isEmpty() || !loopFile(source).equals(gone.file());
+        Call unaided = Call.within(BUSY_RETRY.dividedBy(2));
+        DeviceRelease.await(loop, () -> detached.holds() || unaided.left().isZero(), call);
+        if (!detached.holds()) {
+            // A loop device that was created with losetup does not detach itself.
+            exec.run(call, "losetup", "--detach", source);
+        }
+        if (!DeviceRelease.await(loop, detached, call)) {
+            throw new HostException("loop device " + source + " is still in use after unmounting"
+                    + ProcFs.mountedElsewhere(source).orElse("; see: losetup -l"));
         }
     }
 
@@ -223,7 +244,7 @@ public final class Mounts {
                 String source = "/dev/" + loop.getFileName();
                 Optional<String> file = loopFile(source);
                 if (file.equals(Optional.of(disk.toString()))) {
-                    freed(exec, new Mount(disk, "", source, file, false, "/"), call);
+                    awaitRelease(exec, new Mount(disk, "", source, file, false, "/"), call);
                 }
             }
         } catch (IOException e) {

@@ -9,9 +9,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.locks.LockSupport;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.DeviceRelease;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
 import sfo.ops.exec.ProcFs;
@@ -61,8 +61,6 @@ public final class NbdDevices {
     private static final String OURS = "sfo:";
 
     private static final String CONNECTED = "03";
-    private static final Duration POLL = Duration.ofMillis(2);
-    private static final Duration BUSY_RETRY = Duration.ofSeconds(3);
 
     public static final NbdDevices HOST = new NbdDevices(Path.of("/sys/block"), Path.of("/proc/thread-self/net/unix"));
 
@@ -238,9 +236,9 @@ public final class NbdDevices {
     public void disconnect(Path socket, Call call) throws HostException {
         Optional<Path> device = of(socket);
         if (device.isPresent()) {
-            await(device.get(), () -> !isConnected(socket) || !isUsed(device.get()));
+            await(device.get(), () -> !isConnected(socket) || !isUsed(device.get()), call);
             fail(device.get());
-            await(device.get(), () -> of(socket).isEmpty());
+            await(device.get(), () -> of(socket).isEmpty(), call);
         }
     }
 
@@ -252,18 +250,10 @@ public final class NbdDevices {
         }
     }
 
-    private interface Condition {
-        boolean holds() throws HostException;
-    }
-
-    private static void await(Path device, Condition free) throws HostException {
-        long patience = System.nanoTime() + BUSY_RETRY.toNanos();
-        while (!free.holds()) {
-            if (System.nanoTime() > patience) {
-                throw new HostException(device + " is still in use"
-                        + ProcFs.mountedElsewhere(device.toString()).orElse("; see: lsblk " + device));
-            }
-            LockSupport.parkNanos(POLL.toNanos());
+    private static void await(Path device, DeviceRelease.Condition free, Call call) throws HostException {
+        if (!DeviceRelease.await(device, free, call)) {
+            throw new HostException(device + " is still in use"
+                    + ProcFs.mountedElsewhere(device.toString()).orElse("; see: lsblk " + device));
         }
     }
 
