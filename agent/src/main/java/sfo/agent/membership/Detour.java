@@ -3,7 +3,7 @@ package sfo.agent.membership;
 import akka.actor.typed.ActorSystem;
 import akka.serialization.SerializationExtension;
 import akka.serialization.SerializerWithStringManifest;
-import java.io.NotSerializableException;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Base64;
@@ -149,7 +149,8 @@ public final class Detour {
                 receiver.accept((PeerMessage) serializer
                         .get()
                         .fromBinary(Base64.getDecoder().decode(envelope.payload()), envelope.manifest()));
-            } catch (NotSerializableException | IllegalArgumentException | ClassCastException e) {
+            } catch (IOException | IllegalArgumentException | ClassCastException e) {
+                // The serializer also throws Jackson's IOExceptions, although it does not declare them.
                 LOG.warn(
                         "{} relayed a message that cannot be read ({}): {}", caller, envelope.manifest(), e.toString());
             }
