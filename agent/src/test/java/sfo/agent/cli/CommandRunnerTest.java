@@ -181,6 +181,7 @@ class CommandRunnerTest {
             cdp create g1/x --btrfs /srv            | "/srv"                  | /srv/pool/home
             cdp create g1/x --btrfs /srv/x --size 1G | "1G"                   | --btrfs
             cdp create g1/x --iscsi t9,iqn.2026-01.x:y --size 1G | "t9,iqn.2026-01.x:y" | 10.78.0.9,iqn.
+            cdp create g1/x --iscsi 10.0.0.9,iqn.2026-01.x:y,200 --size 1G | "10.0.0.9,iqn.2026-01.x:y,200" | 199
             cdp create g1/x --shared /dev/disk/x --iscsi 10.0.0.9,iqn.2026-01.x:y --size 1G | "/dev/disk/x" | exclude each other
             cdp create g1/x --btrfs /srv/x --fs zfs | "/srv/x"                | --fs zfs
             cdp create g1/x --zfs tank              | "tank"                  | tank/home

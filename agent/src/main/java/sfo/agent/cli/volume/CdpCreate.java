@@ -248,7 +248,9 @@ final class CdpCreate extends Subcommand {
             Matcher lun = LUN.matcher(iscsi);
             if (!lun.matches()) {
                 throw new Invalid(
-                        "--iscsi", iscsi, "PORTAL,TARGET[,LUN], such as 10.78.0.9,iqn.2026-01.com.example:vm,0");
+                        "--iscsi",
+                        iscsi,
+                        "PORTAL,TARGET[,LUN] with an IPv4 portal and a LUN from 0 to 199, such as 10.78.0.9,iqn.2026-01.com.example:vm,0");
             }
             String port = lun.group(2) == null ? ":3260" : lun.group(2);
             String number = lun.group(4) == null ? "0" : lun.group(4);
