@@ -1,6 +1,8 @@
 package sfo.agent.cli;
 
 import java.nio.file.InvalidPathException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -14,6 +16,7 @@ import sfo.config.load.SettingsErrors;
 import sfo.config.load.StandaloneFile;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Timings;
 
 /** Decides which appliance runs a command. */
 final class ForwardingRoute {
@@ -92,7 +95,7 @@ final class ForwardingRoute {
             // Do not forward to an appliance that is down. While it is down, the standby accepts some changes itself.
             return appliance.filter(name -> status.members().stream()
                     .anyMatch(member ->
-                            member.appliance().equals(name) && !member.self() && !SILENT.contains(member.state())));
+                            member.appliance().equals(name) && !member.self() && responds(member, session.now())));
         } catch (CommandLine.ParameterException
                 | SettingsErrors
                 | InvalidPathException
@@ -101,6 +104,17 @@ final class ForwardingRoute {
             // Run the command locally, where it meets the same error and reports it.
             return Optional.empty();
         }
+    }
+
+    /**
+     * The cluster notices a member's return many seconds late, so a recent answer to a hello counts too. Heartbeats do
+     * not count, because they can arrive over the storage network, which a forwarded command does not use.
+     */
+    private static boolean responds(Views.MemberView member, Instant now) {
+        return !SILENT.contains(member.state())
+                || member.lastSeen()
+                        .filter(at -> Duration.between(at, now).abs().compareTo(Timings.SILENT) < 0)
+                        .isPresent();
     }
 
     private static Optional<String> forFile(Section file, Views.StatusView status) {

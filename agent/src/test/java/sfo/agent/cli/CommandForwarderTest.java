@@ -7,6 +7,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Clock;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.agent.cli.command.Session;
 import sfo.agent.operations.PeerOperations;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
@@ -180,6 +183,17 @@ class CommandForwarderTest {
         standby.stateOfA = "unreachable";
         assertThat(type(FakeConsole.script(), "share destroy g1 docs -y")).isZero();
         assertThat(sent).isEmpty();
+    }
+
+    @Test
+    void anApplianceThatAnswersHellosIsUsedBeforeTheClusterNoticesItsReturn() {
+        standby.stateOfA = "unreachable";
+        Session session = new Session(
+                FakeConsole.script(), () -> standby, 0, "root", Clock.fixed(FakeOperations.NOW, ZoneOffset.UTC));
+        List<String> command = List.of("share", "destroy", "g1", "docs");
+        assertThat(ForwardingRoute.of(command, session)).isEmpty();
+        standby.lastHelloOfA = FakeOperations.NOW.minusSeconds(1);
+        assertThat(ForwardingRoute.of(command, session)).contains("a");
     }
 
     @Test

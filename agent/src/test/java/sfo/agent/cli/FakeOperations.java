@@ -125,6 +125,7 @@ public final class FakeOperations
     volatile List<String> appliances = List.of("b", "a");
     final FakeSharedSettings shared = new FakeSharedSettings();
     volatile String stateOfA = "unreachable";
+    volatile Instant lastHelloOfA = NOW.minusSeconds(42);
     volatile List<String> onlyVote = List.of();
     public volatile CompletionStage<Answer> outcome = completedFuture(Answer.done("Done."));
 
@@ -210,8 +211,7 @@ public final class FakeOperations
                 "0.1.0",
                 "boot-1",
                 List.of(
-                        new Views.MemberView(
-                                "a", "10.77.0.11:7800", stateOfA, false, false, Optional.of(NOW.minusSeconds(42))),
+                        new Views.MemberView("a", "10.77.0.11:7800", stateOfA, false, false, Optional.of(lastHelloOfA)),
                         new Views.MemberView("b", "10.77.0.12:7800", "up", true, true, Optional.of(NOW))),
                 List.copyOf(groups)));
     }
