@@ -51,8 +51,8 @@ class IsolationLeaseIT extends Scenario {
     }
 
     /**
-     * Heals the network once b has noticed that a is unreachable. If appliance a returned sooner, the cluster would
-     * remove it a moment later.
+     * Heals the network once b has noticed that a is unreachable. Otherwise, b could notice this after the healing but
+     * before a's first message arrives, and remove a from the cluster during the test's next step.
      */
     static void reconnect(Cluster cluster) {
         int all = cluster.nodes().size();
