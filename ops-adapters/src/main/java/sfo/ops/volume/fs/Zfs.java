@@ -129,7 +129,7 @@ public final class Zfs {
     }
 
     /** Whether a command failed because the kernel module is not loaded, or zfs-fuse is not running. */
-    static boolean isStopped(HostException failure) {
+    public static boolean isStopped(HostException failure) {
         return Stream.of(
                         "ZFS modules are not loaded",
                         "ZFS modules cannot be auto-loaded",

@@ -132,6 +132,7 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
                 .as(Role.PRIMARY, Sync.SOLO, record.sync() == Sync.CLEAN ? RecordStamps.now() : since);
     }
 
+    /** While ZFS is stopped, a writable copy stays. It is removed before the volume next receives or is promoted. */
     @Override
     public void revert(PrimaryVolume resource, Facts before, Call call) throws HostException {
         SnapshotReplica side = mirror.side(resource.group(), resource.volume().name());
@@ -144,7 +145,7 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
             boolean stays = served || record.get().prior().isEmpty();
             if (!SnapshotReplica.isPrimary(record.get()) && (record.get().role() != Role.PRIMARY || stays)) {
                 SnapshotStore volume = mirror.of(resource.group(), resource.volume());
-                if (record.get().role() == Role.SECONDARY && !volume.isTaken(call)) {
+                if (record.get().role() == Role.SECONDARY && !volume.isStopped(call) && !volume.isTaken(call)) {
                     volume.leave(record.get().claim().tag(), call);
                 }
                 return;
@@ -170,7 +171,7 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
         if (equal) {
             side.file.save(next.as(Role.IDLE, Sync.CLEAN, RecordStamps.now()));
         } else if (prior.isPresent()) {
-            if (prior.get().role() == Role.SECONDARY) {
+            if (prior.get().role() == Role.SECONDARY && !volume.isStopped(call)) {
                 volume.close(record.claim().tag(), call);
             }
             side.file.save(next.again(prior.get()));

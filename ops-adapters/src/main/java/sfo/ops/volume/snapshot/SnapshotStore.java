@@ -56,6 +56,11 @@ abstract class SnapshotStore {
     /** @throws HostException if the state is unknown, because the file system is slow or busy */
     abstract Seen look(Call call) throws HostException;
 
+    /** Whether the file system's driver is not running, and has left no mount of the volume behind. */
+    boolean isStopped(Call call) throws HostException {
+        return false;
+    }
+
     /** Prepares the volume's location. Fails if it is occupied, or if its pool or parent is missing. */
     abstract void prepare(Call call) throws HostException;
 

@@ -107,6 +107,22 @@ final class ZfsDataset extends SnapshotStore {
     }
 
     @Override
+    boolean isStopped(Call call) throws HostException {
+        if (isMounted()) {
+            return false;
+        }
+        try {
+            zfs.find(OWNER, dataset, call);
+            return false;
+        } catch (HostException e) {
+            if (Zfs.isStopped(e)) {
+                return true;
+            }
+            throw e;
+        }
+    }
+
+    @Override
     void prepare(Call call) throws HostException {
         if (!zfs.isThere(parent(), call)) {
             throw new HostException(
