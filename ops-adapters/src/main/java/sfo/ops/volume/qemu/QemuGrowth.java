@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -13,6 +14,7 @@ import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState.Hold;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
@@ -87,7 +89,7 @@ public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
     @Override
     public void resize(String group, Volume volume, Growth.Replica replica, Call call) throws HostException {
         QemuVolume side = mirror.side(group, volume.name());
-        mirror.with(group, volume.name(), locked -> resumeInterruptedPause(locked, call));
+        mirror.with(group, volume.name(), locked -> resumeInterruptedPause(locked, true, call));
         if (side.core.bytes(call) < volume.bytes()) {
             replica.confirm();
             mirror.with(group, volume.name(), locked -> {
@@ -101,17 +103,31 @@ public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
         });
     }
 
-    private void resumeInterruptedPause(QemuVolume side, Call call) throws HostException {
+    /** @param holdFirst whether the write hold has yet to pass, because the link may have just ended */
+    private void resumeInterruptedPause(QemuVolume side, boolean holdFirst, Call call) throws HostException {
         MirrorRecord record = side.needRecord();
         if (record.role() != Role.PRIMARY || !side.front.isPresent()) {
             throw new HostException("volume " + side.name + " is not served on this appliance");
         }
         if (!side.front.running() || !side.coreDaemon.running() || !side.core.servesFront(call)) {
+            if (holdFirst) {
+                awaitWriteHold(side, System.nanoTime());
+            }
             new PrimaryAdapter(mirror)
                     .apply(
                             new PrimaryVolume(
                                     side.group, record.volume(), record.claim().appliance(), record.claim()),
                             call);
+        }
+    }
+
+    /** Lets the write hold pass, if an automatic failover relies on it instead of the replica vote (I4). */
+    private static void awaitWriteHold(QemuVolume side, long linkEndedAt) throws HostException {
+        if (side.hold.isSet() && side.vote.state(Role.PRIMARY, side.needRecord().sync()) == Hold.OFF) {
+            long end = linkEndedAt + Timings.WRITE_HOLD.toNanos();
+            while (end - System.nanoTime() > 0) {
+                LockSupport.parkNanos(end - System.nanoTime());
+            }
         }
     }
 
@@ -126,14 +142,17 @@ public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
     private Target restartBothSides(QemuVolume side, Volume volume, Growth.Replica replica, Call call)
             throws HostException {
         MirrorRecord before = side.needRecord();
+        OptionalLong unlinkedSince = OptionalLong.empty();
         try {
             side.core.stopExport(call);
             needReplicating(side, call);
             Primary.disconnect(side, call);
+            unlinkedSince = OptionalLong.of(System.nanoTime());
             side.save(side.needRecord().of(volume));
             mirror.startCore(side, volume, call);
             side.core.addBitmap(QemuVolume.bitmap(before.session()), call);
             Target target = replica.reopen(before.session());
+            unlinkedSince = OptionalLong.empty();
             Primary.connect(mirror, side, volume, before.claim(), target, true, Mirror.OtherSide.EQUAL, call);
             while (side.needRecord().sync() == Sync.SYNCING) {
                 call.check("restarting the mirror of " + side.name);
@@ -142,13 +161,15 @@ public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
             needReplicating(side, call);
             return target;
         } catch (HostException e) {
+            long linkEndedAt = unlinkedSince.orElseGet(System::nanoTime);
             // As after any link failure, wait before writing standalone, so that the standby sees this appliance alive
             // after the link has ended.
             LockSupport.parkNanos(Timings.PRIMARY_TIMEOUT.toNanos());
+            awaitWriteHold(side, linkEndedAt);
             side.goesAlone();
             throw e;
         } finally {
-            resumeInterruptedPause(side, Call.within(Duration.ofSeconds(30)));
+            resumeInterruptedPause(side, false, Call.within(Duration.ofSeconds(30)));
         }
     }
 

@@ -34,6 +34,10 @@ public final class WriteHold {
         }
     }
 
+    public boolean isSet() {
+        return Files.exists(marker);
+    }
+
     /**
      * Whether writes must still wait.
      *
@@ -43,7 +47,7 @@ public final class WriteHold {
     public boolean lasts(boolean lost, long now) {
         if (!lost) {
             lostAt = OptionalLong.empty();
-        } else if (lostAt.isEmpty() && Files.exists(marker)) {
+        } else if (lostAt.isEmpty() && isSet()) {
             lostAt = OptionalLong.of(now);
         }
         return lostAt.isPresent() && now - lostAt.getAsLong() < NANOS;
