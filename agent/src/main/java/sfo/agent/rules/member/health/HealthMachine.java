@@ -35,7 +35,6 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
-import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage.Beat;
 import sfo.protocol.plan.Step;
@@ -177,10 +176,7 @@ public final class HealthMachine {
      * Without the replica vote, an automatic failover assumes that no such write happens during the hold (I4).
      */
     private boolean repairCutsHoldShort(Fault fault, Duration age) {
-        return fault.kind() == Fault.Kind.DAEMON
-                && context.definition().autoFailover().isPresent()
-                && !context.journal().replicas().enforced()
-                && age.compareTo(Timings.WRITE_HOLD) < 0;
+        return fault.kind() == Fault.Kind.DAEMON && age.compareTo(replicas.writeHold()) < 0;
     }
 
     /** Whether a volume holds its writes for the replica vote. Whatever uses that volume then waits too. */

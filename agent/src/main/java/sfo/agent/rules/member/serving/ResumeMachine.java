@@ -29,7 +29,6 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Fault;
-import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Timings;
@@ -50,7 +49,7 @@ public final class ResumeMachine {
             .on(ResumeState.AwaitingHold.class, (machine, state) -> machine.pollHold())
             .on(ResumeState.AwaitingConfirmation.class, ResumeMachine::pollConfirmation)
             .on(ResumeState.Unpausing.class, (machine, state) -> machine.pollPause())
-            .ignore(ResumeState.Stopping.class)
+            .on(ResumeState.Stopping.class, ResumeMachine::pollRestart)
             .complete();
 
     private final DecisionContext context;
@@ -366,17 +365,8 @@ public final class ResumeMachine {
      * wait as long as a running primary holds writes after losing its replica (ADR 0009).
      */
     private boolean isHeld() {
-        return !writeHold().isZero()
-                && !context.isPast(memory.idleSince() + writeHold().toNanos());
-    }
-
-    private Duration writeHold() {
-        GroupDefinition group = context.definition();
-        return group.autoFailover().isPresent()
-                        && !context.journal().replicas().enforced()
-                        && !group.mirroredVolumes().isEmpty()
-                ? Timings.WRITE_HOLD
-                : Duration.ZERO;
+        Duration hold = replicas.writeHold();
+        return !hold.isZero() && !context.isPast(memory.idleSince() + hold.toNanos());
     }
 
     // --- Handlers for the AwaitingConfirmation state
@@ -405,7 +395,7 @@ public final class ResumeMachine {
     }
 
     private void pollConfirmation(ResumeState.AwaitingConfirmation state) {
-        if (operation.hasWaited(CONFIRMATION_TIMEOUT.plus(writeHold()))) {
+        if (operation.hasWaited(CONFIRMATION_TIMEOUT.plus(replicas.writeHold()))) {
             operation.finish(Answer.of(
                     ExitCode.NEEDS_ATTENTION,
                     "the " + operation.get().request().word() + " failed: " + state.failure() + ". Because of "
@@ -418,21 +408,31 @@ public final class ResumeMachine {
 
     // --- Handlers for the Stopping state
 
-    /** Starts the resources again if this saga released them for a restart, and returns whether it did. */
+    /** Continues a restart if this saga released the resources for one, and returns whether it did. */
     public boolean restartAfter(String saga) {
         boolean restarts = operation.isIn(ResumeState.Stopping.class)
                 && operation.get().runs(saga)
                 && context.servesNothing()
                 && context.ownsClaim();
         if (restarts) {
+            poll();
+        }
+        return restarts;
+    }
+
+    /** Starts the resources again once they are released and the write hold has passed. */
+    private void pollRestart(ResumeState.Stopping state) {
+        if (!context.servesNothing()) {
+            return;
+        }
+        if (!context.ownsClaim()) {
+            operation.finish(Answers.wrongAppliance(context, "resume"));
+        } else if (!isHeld()) {
             OperatorRequest.Resume request =
                     operation.request(OperatorRequest.Resume.class).orElseThrow();
             sagas.skip(request.skip());
-            operation.run(sagas.openResume(
-                    request.by(),
-                    operation.stage(ResumeState.Stopping.class).orElseThrow().suspect()));
+            operation.run(sagas.openResume(request.by(), state.suspect()));
         }
-        return restarts;
     }
 
     // --- Handlers for the Running state

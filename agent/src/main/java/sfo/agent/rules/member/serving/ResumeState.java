@@ -24,7 +24,7 @@ public sealed interface ResumeState extends Stage {
     record AwaitingConfirmation(String failure) implements ResumeState {}
 
     /**
-     * The resources are being released, to be started again.
+     * The resources are being released, to be started again after the write hold, if one applies.
      *
      * @param suspect the volumes whose file systems have errors
      */
