@@ -89,7 +89,7 @@ public class UserModeLinux implements Shell, AutoCloseable {
         this.number = number;
         this.mebibytes = mebibytes;
         Path home = Unchecked.get(() -> Files.createDirectories(cluster.folder().resolve(name)));
-        for (String script : List.of("init.sh", "remote.pl")) {
+        for (String script : List.of("init.sh", "remote.pl", "repeat-interrupts.pl")) {
             Unchecked.run(() -> {
                 try (InputStream in = UserModeLinux.class.getResourceAsStream(script)) {
                     Files.copy(in, home.resolve(script), StandardCopyOption.REPLACE_EXISTING);

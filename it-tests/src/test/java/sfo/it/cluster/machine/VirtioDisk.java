@@ -13,9 +13,11 @@ import sfo.testing.SimulatedDisk;
 final class VirtioDisk implements Disk {
     /** Virtio device type 2 is a block device. */
     private static final String SERVE = """
-            qemu-storage-daemon --daemonize \\
+            qemu-storage-daemon --daemonize --pidfile "$0.pid" \\
                 --blockdev "driver=nbd,node-name=disk,discard=unmap,server.type=unix,server.path=$0" \\
                 --export "vhost-user-blk,id=disk,node-name=disk,writable=on,addr.type=unix,addr.path=$0.vhost"
+            setsid --fork perl "$1" "$(cat "$0.pid")"
+            shift
             exec "$@" "virtio_uml.device=$0.vhost:2"
             """;
 
@@ -49,7 +51,12 @@ final class VirtioDisk implements Disk {
      * machine.
      */
     List<String> switchOn() {
-        return List.of("sh", "-ec", SERVE, drive.listen().toString());
+        return List.of(
+                "sh",
+                "-ec",
+                SERVE,
+                drive.listen().toString(),
+                machine.home().resolve("repeat-interrupts.pl").toString());
     }
 
     @Override
