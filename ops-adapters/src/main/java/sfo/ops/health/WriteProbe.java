@@ -41,7 +41,7 @@ final class WriteProbe {
     private volatile long awakeAt = System.nanoTime();
 
     private long runs;
-    private long completed;
+    private BlockStat previous = BlockStat.NONE;
     private long progressAt = System.nanoTime();
 
     /** @param shares the directories in which clients may create files */
@@ -115,11 +115,11 @@ final class WriteProbe {
     synchronized boolean hangs() {
         long now = System.nanoTime();
         Optional<BlockStat> stat = stat();
-        long count = stat.map(BlockStat::completed).orElse(0L);
-        if (count != completed) {
-            completed = count;
+        BlockStat current = stat.orElse(BlockStat.NONE);
+        if (current.hasCompletedSince(previous)) {
             progressAt = now;
         }
+        previous = current;
         long limit = (stat.isPresent() ? HANG : HANG_UNCOUNTED).toNanos();
         return now - progressAt > limit && probe.runningSince().stream().anyMatch(since -> now - since > limit);
     }

@@ -9,10 +9,13 @@ import java.util.stream.Stream;
 /**
  * The kernel's I/O counters of a block device.
  *
- * @param completed reads and writes that have completed
+ * @param requests the number of reads and writes; see {@link #hasCompletedSince}
+ * @param millis the total duration of the completed reads and writes
  * @param sectors 512-byte sectors that were read or written
  */
-public record BlockStat(long completed, long sectors, long inFlight) {
+public record BlockStat(long requests, long millis, long sectors, long inFlight) {
+    public static final BlockStat NONE = new BlockStat(0, 0, 0, 0);
+
     /**
      * The sysfs directory of a device, or of the device that holds a file. Empty if the path is not backed by a single
      * block device.
@@ -36,9 +39,18 @@ public record BlockStat(long completed, long sectors, long inFlight) {
                             Files.readString(directory.resolve("stat")).strip().split(" +", -1))
                     .mapToLong(Long::parseUnsignedLong)
                     .toArray();
-            return Optional.of(new BlockStat(fields[0] + fields[4], fields[2] + fields[6], fields[8]));
+            return Optional.of(
+                    new BlockStat(fields[0] + fields[4], fields[3] + fields[7], fields[2] + fields[6], fields[8]));
         } catch (IOException gone) {
             return Optional.empty();
         }
+    }
+
+    /**
+     * Whether a request has completed since an earlier reading. Linux 6.1 counts the requests of DRBD, LVM and MD devices
+     * when they start, so the count of a hung device keeps rising, together with its requests in flight.
+     */
+    public boolean hasCompletedSince(BlockStat earlier) {
+        return millis != earlier.millis || requests - earlier.requests > Math.max(0, inFlight - earlier.inFlight);
     }
 }

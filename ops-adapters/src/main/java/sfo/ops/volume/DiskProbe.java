@@ -27,7 +27,7 @@ public final class DiskProbe {
     private final Path path;
     private final Probe<String> read = new Probe<>("");
     private final Probe<String> flush = new Probe<>("");
-    private long completed = -1;
+    private Optional<BlockStat> previous = Optional.empty();
 
     public DiskProbe(Exec exec, Path path) {
         this.exec = exec;
@@ -145,11 +145,9 @@ public final class DiskProbe {
 
     /** Whether the device has completed a request since the last call. The first call returns true. */
     public synchronized boolean hasProgressed() {
-        long before = completed;
-        completed = BlockStat.directory(path)
-                .flatMap(BlockStat::read)
-                .map(BlockStat::completed)
-                .orElse(0L);
-        return completed != before;
+        BlockStat current = BlockStat.directory(path).flatMap(BlockStat::read).orElse(BlockStat.NONE);
+        boolean progressed = previous.map(current::hasCompletedSince).orElse(true);
+        previous = Optional.of(current);
+        return progressed;
     }
 }
