@@ -59,8 +59,14 @@ class DrbdWatchTest {
     }
 
     @AfterEach
-    void stop() {
+    void stop() throws HostException {
         mirror.close();
+        // An inspection may still be queued. Without a record, it writes nothing to the directory that is being
+        // deleted.
+        DrbdVolume side = mirror.side("g1", "tank");
+        synchronized (side) {
+            side.file.forget();
+        }
     }
 
     private List<String> script(List<String> argv) {
