@@ -81,9 +81,13 @@ class DrbdDisksIT extends Scenario {
                 + Machines.backings(cluster, a.disk().device()));
         records.writeAndVerify(a);
         cluster.awaitReady(a);
+        a.sh("dd if=/dev/zero of=" + TANK + "/read bs=4k count=1 conv=fsync; touch /run/busy");
         a.disk().hang();
         a.sh("setsid -f dd if=/dev/zero of=" + TANK + "/stalled count=1 conv=fsync >/dev/null 2>&1");
+        // Requests that keep arriving must not hide the fault.
+        a.spawn("while [ -e /run/busy ]; do dd if=" + TANK + "/read of=/dev/null bs=4k iflag=direct & sleep 2; done");
         a.sfo.awaitReason("NOT-SERVED");
+        a.sh("rm /run/busy");
         var move = a.sfo.begin("move demo -y --force");
         Invariants.holdsFor(
                 Duration.ofSeconds(30),
