@@ -167,7 +167,7 @@ final class ServerAdapters {
         };
     }
 
-    /** Facts: {@code silent}, the shares that do not answer; nothing if all do. */
+    /** Reports the shares that do not answer in the fact {@code silent}, which is absent if all shares answer. */
     private Adapter<Resource.AnsweringShares> answering() {
         return new Simple<>(Resource.AnsweringShares.class, host) {
             @Override

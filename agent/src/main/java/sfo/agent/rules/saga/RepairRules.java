@@ -17,7 +17,7 @@ import sfo.protocol.plan.Step;
 /**
  * Decides what to repair after the active appliance probes its resources. A server that has exited leaves the failover
  * IP answering without a service behind it (I6), so it is restarted. An interface that was lost with its NIC is
- * restored. Faults that the health probes find are handled separately, by {@code repair}.
+ * restored. {@code repair} returns the steps that repair a given fault.
  */
 public final class RepairRules {
     private RepairRules() {}

@@ -236,7 +236,8 @@ public final class ReplicationMachine {
     }
 
     /**
-     * The claim under which the link was made. The primary may have a higher one by now, after an abandoned failover.
+     * The claim under which the link was made. The primary's current claim may be higher, because it outbids the claim of a
+     * failover that another appliance has abandoned.
      */
     private Claim claimOfLink(MirrorMessage.Synced synced) {
         return mirrors().stream()
