@@ -236,8 +236,8 @@ public final class ReplicationMachine {
     }
 
     /**
-     * The claim under which the link was made. The primary's current claim may be higher, because it outbids the claim of a
-     * failover that another appliance has abandoned.
+     * The claim under which the link was made. The primary's current claim may be higher, because an appliance that
+     * abandons a failover returns the group under a new claim.
      */
     private Claim claimOfLink(MirrorMessage.Synced synced) {
         return mirrors().stream()
