@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static sfo.ops.Samples.GROUP;
 import static sfo.ops.Samples.claim;
 
-import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
@@ -16,18 +17,22 @@ import sfo.protocol.model.Target;
 import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
+import sfo.testing.Invariants;
 
 /** A growth that fails after it has ended the mirror's link, on real daemons. */
 @HostTest
 class FailedGrowthTest extends Sandbox {
     private final MirrorPair pair = new MirrorPair(this);
 
-    private static final class RefusingReplica implements Growth.Replica {
+    private final CountDownLatch unlinked = new CountDownLatch(1);
+
+    private final class RefusingReplica implements Growth.Replica {
         @Override
         public void confirm() {}
 
         @Override
         public Target reopen(String link) throws HostException {
+            unlinked.countDown();
             throw new HostException("refused");
         }
     }
@@ -42,10 +47,17 @@ class FailedGrowthTest extends Sandbox {
         QemuGrowth growth = new QemuGrowth(pair.a.mirror);
         growth.prepare(GROUP, larger, volume.bytes(), call());
 
-        long start = System.nanoTime();
-        assertThatThrownBy(() -> pair.a.act(() -> growth.resize(GROUP, larger, new RefusingReplica(), call())))
-                .hasMessageContaining("refused");
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(Timings.WRITE_HOLD);
+        CompletableFuture<Void> refused = CompletableFuture.runAsync(
+                () -> assertThatThrownBy(
+                                () -> pair.a.act(() -> growth.resize(GROUP, larger, new RefusingReplica(), call())))
+                        .hasMessageContaining("refused"),
+                task -> new Thread(task).start());
+        unlinked.await();
+        int before = client.acknowledged();
+        // The hold began before the replica was asked, so only a part of it is observed.
+        Invariants.holdsFor(
+                Timings.PRIMARY_TIMEOUT.plusSeconds(2), "writes wait", () -> client.acknowledged() <= before + 1);
+        refused.join();
         client.awaitWrites();
         assertThat(pair.a.state(larger).sync()).isEqualTo(Sync.SOLO);
     }
