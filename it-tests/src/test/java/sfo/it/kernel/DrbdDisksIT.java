@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Fault;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.Switch;
@@ -135,6 +136,27 @@ class DrbdDisksIT extends Scenario {
         a.sh(erase);
         b.sfo.must("group replace demo a a -y --backing tank=" + a.disk().device());
         failBackAndVerify();
+    }
+
+    @Test
+    void theOnlyCurrentDiskIsServedAgainAfterItsRepair() {
+        serve(Machines.withDisks(32));
+        a.sfo.must("cdp create demo/tank --engine drbd"
+                + Machines.backings(cluster, a.disk().device()));
+        cluster.awaitReady(a);
+        lan().unplug(b, Switch.storage(b));
+        a.sfo.awaitSync("SOLO");
+        records.writeAndVerify(a);
+        Fault.DISK_DEAD.inject(cluster, a);
+        a.sfo.awaitReason("NOT-SERVED");
+        lan().heal();
+
+        a.disk().repair();
+        a.sfo.must("resume demo");
+        records.verify(a);
+        cluster.awaitReady(a);
+        a.sfo.whenReady("move demo -y");
+        records.verify(b);
     }
 
     /** Starts appliance a, and waits until it has stepped down and a dry-run undo reports this reason code. */

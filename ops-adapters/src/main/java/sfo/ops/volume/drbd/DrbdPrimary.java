@@ -77,6 +77,14 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
             boolean managed = side.backing(volume).isPresent();
             DrbdStatus now = side.up(volume, call);
             if (managed
+                    && now.isDetached()
+                    && !now.isPrimary()
+                    && record.sync() == Sync.SOLO
+                    && !side.detached.isSet()) {
+                // The disk failed while it held the only current copy. It may have been repaired since.
+                now = side.reattachNow(volume, call);
+            }
+            if (managed
                     && resource.lossAccepted()
                     && now.isInconsistent()
                     && side.older(volume).exists(call)) {

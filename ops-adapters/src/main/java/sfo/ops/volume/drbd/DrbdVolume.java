@@ -405,6 +405,11 @@ final class DrbdVolume {
             throw new HostException("the disk of volume " + volume.name() + " has failed");
         }
         attachedAt = System.nanoTime();
+        return reattachNow(volume, call);
+    }
+
+    /** Like {@link #reattach}, without the pause between attempts. */
+    DrbdStatus reattachNow(Volume volume, Call call) throws HostException {
         disk.requireSame(volume, call);
         exec.need(call, "drbdsetup", "down", resource(volume));
         // Rebuild the layer, because the disk's path may now lead to another device.
