@@ -5,7 +5,9 @@ import java.nio.file.Path;
 import java.util.List;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
+import sfo.it.cluster.machine.Tunnels;
 import sfo.it.release.Fixtures;
+import sfo.it.release.Release;
 import sfo.ops.api.HostException;
 
 /**
@@ -33,14 +35,16 @@ public final class DrbdFixtureRecorder {
 
     private DrbdFixtureRecorder() {}
 
-    /** Arguments: the release's built checkout, and the output directory. */
-    public static void main(String[] arguments) throws IOException, HostException {
+    public static void record(Release release, Path archive, boolean encrypted) throws IOException, HostException {
         try (Cluster cluster = Machines.withDisks(64).create()) {
             Machines.atBoot(cluster, SYSTEMCTL);
             for (Node member : cluster.members()) {
                 member.addSettings("sfo.allowed-units = [ledger]");
-                member.agent.useBuild(Path.of(arguments[0]));
             }
+            if (encrypted) {
+                Tunnels.enable(cluster);
+            }
+            release.install(cluster);
             cluster.serve();
             Node a = cluster.node("a");
             Node b = cluster.node("b");
@@ -50,18 +54,14 @@ public final class DrbdFixtureRecorder {
             a.sfo.must("service add demo ledger");
             a.sfo.whenReady("move demo --to b");
             b.sfo.must("backup now");
-            Fixtures.writeReport(
-                    cluster.folder(),
-                    b.sfo.status().group(),
-                    b.sfo.must("history").json(),
-                    b.sfo.must("backup list").json());
+            Fixtures.writeReport(cluster.folder(), b);
             for (Node member : cluster.members()) {
                 member.killAgent();
                 // Copy the agent's data to the member's data directory on this host. In the machine, the data disk is
                 // mounted over that directory, so use a bind mount to reach the directory underneath.
                 member.sh("mount --bind " + member.home() + " /mnt; cp -r " + member.data() + " /mnt");
             }
-            Fixtures.pack(cluster.folder(), Path.of(arguments[1], "drbd.tar.gz"), List.of("a/data", "b/data"));
+            Fixtures.pack(cluster.folder(), archive, List.of("a/data", "b/data"));
         }
     }
 }

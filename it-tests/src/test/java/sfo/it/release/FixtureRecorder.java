@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.ClusterSpec;
@@ -19,23 +20,51 @@ import sfo.testing.Released;
 public final class FixtureRecorder {
     private final Release release;
     private final Path out;
-    private final boolean format2;
 
     private FixtureRecorder(Release release, Path out) {
         this.release = release;
         this.out = out;
-        this.format2 = !out.endsWith(Released.V0_1_0_SNAPSHOT.commit);
     }
 
-    /** Arguments: the release's built checkout, and the output directory. */
+    /** Arguments: the release's built checkout, the output directory, and optionally the parts to record. */
     public static void main(String[] arguments) throws Exception {
         FixtureRecorder recorder = new FixtureRecorder(new Release(Path.of(arguments[0])), Path.of(arguments[1]));
-        recorder.recordPair("normal");
-        recorder.recordPair("failed-over");
-        recorder.recordMirror();
-        if (recorder.format2) {
-            recorder.recordAutomaticFailover();
-            DrbdFixtureRecorder.main(arguments);
+        List<String> named = List.of(arguments).subList(2, arguments.length);
+        for (String part : named.isEmpty() ? recorder.parts() : named) {
+            System.out.println("Recording " + part);
+            recorder.record(part);
+        }
+    }
+
+    private boolean isAfter(Released earlier) {
+        return EnumSet.range(Released.V0_1_0_SNAPSHOT, earlier).stream().noneMatch(each -> out.endsWith(each.commit));
+    }
+
+    private List<String> parts() {
+        List<String> parts = new ArrayList<>(List.of("normal", "failed-over", "mirror"));
+        if (isAfter(Released.V0_1_0_SNAPSHOT)) {
+            parts.addAll(List.of("automatic", "drbd"));
+        }
+        if (isAfter(Released.V0_2_0)) {
+            parts.add("site");
+        }
+        return parts;
+    }
+
+    private void record(String part) throws Exception {
+        Path archive = out.resolve(part + ".tar.gz");
+        switch (part) {
+            case "normal", "failed-over" -> recordPair(part);
+            case "mirror" -> recordMirror();
+            case "automatic" -> recordAutomaticFailover();
+            case "drbd" -> DrbdFixtureRecorder.record(release, archive, isAfter(Released.V0_2_0));
+            case "site" -> {
+                try (Cluster cluster =
+                        SiteFixture.spec().beforeStart(release::install).serve()) {
+                    SiteFixture.record(cluster, archive);
+                }
+            }
+            default -> throw new IllegalArgumentException("part \"" + part + "\": expected one of " + parts());
         }
     }
 
@@ -49,7 +78,7 @@ public final class FixtureRecorder {
             a.sfo.must("target create web disk --volume tank --size 16M");
             a.sfo.must("auto create web scrub --scrub --volume tank --at @monthly");
             a.sfo.must("auto disable scrub");
-            if (format2) {
+            if (isAfter(Released.V0_1_0_SNAPSHOT)) {
                 editUntilCompacted(cluster);
             }
             a.sfo.must("backup now");
@@ -71,6 +100,11 @@ public final class FixtureRecorder {
         try (EmbeddedCluster cluster = spec.serve().embedded()) {
             Node a = cluster.node("a");
             Node b = cluster.node("b");
+            if (isAfter(Released.V0_2_0)) {
+                a.sfo.must("group set web --nic b=eth0,no-mac-test --nic c=eth0,ipvlan -y");
+                a.sfo.must("share create web vm --smb --guest --continuous --path vm --create-directories");
+                storeLeaseExtension(cluster);
+            }
             a.sfo.must("group set web --auto-failover on");
             a.sfo.must("backup now");
             cluster.awaitNormal();
@@ -96,6 +130,14 @@ public final class FixtureRecorder {
                 });
     }
 
+    private static void storeLeaseExtension(EmbeddedCluster cluster) {
+        cluster.awaitNormal();
+        cluster.home().stopAgent();
+        Shell.LOCAL.output("grep", "-rq", "LeaseExtensions", cluster.node("b").data() + "/journal");
+        cluster.start();
+        cluster.awaitNormal();
+    }
+
     private static void editUntilCompacted(Cluster cluster) {
         for (int edit = 0; edit < 55; edit++) {
             cluster.home().sfo.must("share create web passing --nfs --volume tank");
@@ -106,11 +148,7 @@ public final class FixtureRecorder {
 
     private void archive(EmbeddedCluster cluster, Node active, String state) throws Exception {
         cluster.write(state);
-        Fixtures.writeReport(
-                cluster.folder(),
-                active.sfo.status().group(),
-                active.sfo.history(),
-                active.sfo.must("backup list").json());
+        Fixtures.writeReport(cluster.folder(), active);
         cluster.nodes().forEach(Node::killAgent);
         cluster.nodes().forEach(Node::cutPower);
         List<String> directories = new ArrayList<>(List.of("world"));

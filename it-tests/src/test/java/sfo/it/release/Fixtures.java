@@ -23,7 +23,10 @@ public final class Fixtures {
 
     private Fixtures() {}
 
-    public static void writeReport(Path folder, JsonNode group, JsonNode history, JsonNode backups) throws IOException {
+    public static void writeReport(Path folder, Node active) throws IOException {
+        JsonNode group = active.sfo.status().group();
+        JsonNode history = active.sfo.history();
+        JsonNode backups = active.sfo.must("backup list").json();
         Files.writeString(
                 folder.resolve(REPORTED), Json.text(Map.of("group", group, "history", history, "backups", backups)));
     }

@@ -17,7 +17,7 @@ import sfo.it.cluster.Wait;
 import sfo.it.cluster.client.StockClients;
 
 /** Prepares and inspects files and devices on appliances with real servers. */
-final class HostFiles {
+public final class HostFiles {
     /** The content of every file named {@code letter}. */
     static final String LETTER = "kept\n";
 
@@ -65,7 +65,7 @@ final class HostFiles {
     /**
      * Gives each appliance a private copy of /etc from its next boot on, so that appliances do not share user accounts.
      */
-    static void separateEtc(Cluster cluster) {
+    public static void separateEtc(Cluster cluster) {
         for (Node node : cluster.nodes()) {
             Shell.LOCAL.output("cp", "-a", "--one-file-system", "/etc", node.home() + "/own-etc");
         }
