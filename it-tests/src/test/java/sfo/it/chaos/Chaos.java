@@ -59,7 +59,7 @@ public final class Chaos {
                 Path.of("target", "chaos", engine.word() + "-" + method + "-" + seed + "-" + first));
         try (Cluster cluster = spec(engine, fencing).create()) {
             if (first == 0) {
-                Release.build(Release.NEWEST).install(cluster);
+                Release.build(Release.previous()).install(cluster);
             }
             try (Run run = new Run(cluster, directory)) {
                 long begin = System.nanoTime();

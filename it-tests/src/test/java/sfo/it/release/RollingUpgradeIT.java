@@ -27,13 +27,13 @@ class RollingUpgradeIT extends Scenario {
     /** During the first upgrade, b is the active appliance. */
     @ParameterizedTest(name = "{0} first")
     @ValueSource(strings = {"b", "a"})
-    void fromTheNewestRelease(String first) throws Exception {
-        upgradeInOrder(Release.NEWEST, first);
+    void fromThePreviousRelease(String first) throws Exception {
+        upgradeInOrder(Release.previous(), first);
     }
 
     @ParameterizedTest
-    @MethodSource("sfo.it.release.Release#older")
-    void fromOlderReleases(Released released) throws Exception {
+    @MethodSource("sfo.it.release.Release#allButPrevious")
+    void fromOtherReleases(Released released) throws Exception {
         upgradeInOrder(released, "b");
         upgradeInOrder(released, "a");
     }
