@@ -23,6 +23,7 @@ public final class DrbdFixtureRecorder {
             cat >/usr/sbin/systemctl <<'SCRIPT'
             #!/bin/sh
             case $1 in
+            is-system-running) echo running ;;
             start) echo active >/run/unit ;;
             stop) echo inactive >/run/unit ;;
             show) printf 'LoadState=loaded\\nUnitFileState=static\\nActiveState=%s\\n' "$(cat /run/unit)" ;;
