@@ -8,7 +8,10 @@ import org.junit.jupiter.api.Test;
 import sfo.it.cluster.Fault;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Status;
 import sfo.it.cluster.Switch;
+import sfo.it.cluster.Wait;
+import sfo.it.cluster.machine.FenceDevices;
 import sfo.testing.Invariants;
 import sfo.testing.LongTest;
 
@@ -157,6 +160,77 @@ class DrbdDisksIT extends Scenario {
         cluster.awaitReady(a);
         a.sfo.whenReady("move demo -y");
         records.verify(b);
+    }
+
+    @Test
+    void aDiskThatFailsAtALinkChangeOrABootLosesNothing() {
+        serve(Machines.withDisks(32).nodes("a", "b", "w").tools("fence_dummy").beforeStart(FenceDevices::install));
+        a.sfo.must("cdp create demo/tank --engine drbd"
+                + Machines.backings(cluster, a.disk().device()));
+        a.sfo.must("group set demo --auto-failover on");
+        a.sfo.await("every link holds writes", Status::holdsWrites);
+        cluster.awaitReady(a);
+
+        // The disk fails as the link returns.
+        lan().unplug(b, Switch.storage(b));
+        a.sfo.awaitSync("SOLO");
+        records.writeAndVerify(a);
+        failSuperblock();
+        lan().heal();
+        awaitKernelMessage("Resync aborted");
+        a.sfo.awaitSync("FAILED");
+        a.sfo.awaitReason("NOT-SERVED");
+        assertThat(b.sfo.status().mirror().path("sync").asText()).isIn("LOST", "OUTDATED", "SOLO");
+        repairAndResume();
+        b.sfo.awaitSync("SOLO");
+        a.sfo.must("undo demo --accept-loss");
+        a.sfo.await("every link holds writes", Status::holdsWrites);
+        cluster.awaitReady(a);
+
+        // The disk fails as the link is lost, while writes are held. Without its agent, b cannot take over.
+        b.killAgent();
+        a.sfo.awaitReason("MEMBER-SILENT");
+        failSuperblock();
+        lan().unplug(b, Switch.storage(b));
+        a.sfo.awaitSync("FAILED");
+        a.sfo.awaitReason("NOT-SERVED");
+        repairAndResume();
+        lan().heal();
+        cluster.start();
+        cluster.awaitReady(a);
+
+        // The disk fails at a boot.
+        a.sfo.must("group set demo --auto-failover off");
+        a.sfo.await(
+                "the mirror runs without the vote",
+                status -> status.replicatesAs("PRIMARY")
+                        && status.mirror().path("hold").asText().equals("OFF"));
+        cluster.awaitReady(a);
+        cluster.expectRollbacks();
+        a.cutPower();
+        a.boot();
+        a.disk().failWrites();
+        cluster.start();
+        awaitKernelMessage("I/O error");
+        a.disk().repair();
+        cluster.awaitReady(a);
+        a.sfo.whenReady("move demo -y");
+        records.verify(b);
+    }
+
+    /** Makes the disk fail at the next change of the connection, which DRBD records in the disk's last block. */
+    private void failSuperblock() {
+        a.disk().drive().failWrites((32 << 20) - 4096, 4096);
+    }
+
+    private void awaitKernelMessage(String text) {
+        Wait.until("the kernel logs " + text, () -> a.output("dmesg"), log -> log.contains(text));
+    }
+
+    private void repairAndResume() {
+        a.disk().repair();
+        a.sfo.must("resume demo");
+        records.writeAndVerify(a);
     }
 
     /** Starts appliance a, and waits until it has stepped down and a dry-run undo reports this reason code. */

@@ -646,6 +646,10 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 throw new HostException("volume " + volume.name()
                         + " is not primary on this appliance, so it cannot be mirrored from here");
             }
+            if (side.mustStayDisconnected(volume, now, call)) {
+                throw new HostException(
+                        "the disk of volume " + volume.name() + " has failed, and its replica is outdated");
+            }
             if (!now.isConnected() && !equal) {
                 other.begins();
             }

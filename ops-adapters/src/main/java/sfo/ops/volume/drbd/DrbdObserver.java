@@ -29,8 +29,15 @@ record DrbdObserver(DrbdVolume side) {
         if (managed && now.isPresent() && adjust(volume, now.get(), call)) {
             now = side.status(volume, call);
         }
+        if (now.isPresent() && !now.get().isStandAlone() && side.mustStayDisconnected(volume, now.get(), call)) {
+            LOG.warn("Disconnecting {}: its disk failed before the replica was resynced", DrbdVolume.resource(volume));
+            side.hangUp(volume, now.get(), call);
+            side.file.save(side.file.need().in(Sync.SOLO, RecordStamps.now()));
+            now = side.status(volume, call);
+        }
+        now = now.map(status -> isStaleReplica(volume, status, call) ? status.outdated() : status);
         if (now.isPresent()) {
-            noteDisk(now.get());
+            noteDisk(now.get(), call);
         }
         MirrorRecord record = side.file.need();
         Optional<String> unusable = managed ? unusable(record, now, call) : Optional.empty();
@@ -48,6 +55,10 @@ record DrbdObserver(DrbdVolume side) {
                         .withResync(is.resync()),
                 now,
                 call);
+    }
+
+    private boolean isStaleReplica(Volume volume, DrbdStatus now, Call call) {
+        return now.hasEveryWrite() && now.isPeerDetached() && side.skippedResync(volume, now, call);
     }
 
     /**
@@ -117,13 +128,16 @@ record DrbdObserver(DrbdVolume side) {
      * Records a detached disk. A failed disk may be unable to mark itself outdated, and would look current after a
      * reboot.
      */
-    private void noteDisk(DrbdStatus now) throws HostException {
+    private void noteDisk(DrbdStatus now, Call call) throws HostException {
         MirrorRecord record = side.file.need();
         if (now.isEqual()) {
             side.detached.clear();
             side.discardable.clear();
         } else if (now.isPrimary() && now.peerHasEveryWrite()) {
             side.detached.set();
+        } else if (side.dependsOnMetadata(record) && side.detachedWhileFrozen(record.volume(), now, call)) {
+            // The disk outlived the link, so it has missed no write and may be attached again.
+            side.discardable.set();
         } else if (now.isDetached() && record.role() == Role.SECONDARY && record.sync() == Sync.REPLICATING) {
             side.file.save(record.in(Sync.OUTDATED, RecordStamps.now()));
         } else if (now.isInconsistent() && !now.isPrimary()) {

@@ -75,13 +75,14 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
             Claims.refuseStale(record, resource.claim());
             Volume volume = resource.volume();
             boolean managed = side.backing(volume).isPresent();
-            DrbdStatus now = side.up(volume, call);
+            DrbdStatus now =
+                    managed && side.status(volume, call).isEmpty() ? start(side, volume, call) : side.up(volume, call);
             if (managed
                     && now.isDetached()
                     && !now.isPrimary()
-                    && record.sync() == Sync.SOLO
+                    && (record.sync() == Sync.SOLO || side.discardable.isSet())
                     && !side.detached.isSet()) {
-                // The disk failed while it held the only current copy. It may have been repaired since.
+                // The disk failed while it had every acknowledged write. It may have been repaired since.
                 now = side.reattachNow(volume, call);
             }
             if (managed
@@ -123,6 +124,26 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
                 throw new HostException("drbdadm succeeded, but DRBD resource " + DrbdVolume.resource(resource.volume())
                         + " is not primary");
             }
+        }
+    }
+
+    /** Starts a managed resource. Stops it again if its disk fails, so that the next attempt attaches the disk. */
+    private static DrbdStatus start(DrbdVolume side, Volume volume, Call call) throws HostException {
+        try {
+            DrbdStatus now = side.up(volume, call);
+            if (now.isDetached()) {
+                throw new HostException("the disk of volume " + volume.name() + " has failed");
+            }
+            return now;
+        } catch (HostException e) {
+            try {
+                if (side.status(volume, call).filter(DrbdStatus::isDetached).isPresent()) {
+                    side.admin(volume, call, "down");
+                }
+            } catch (HostException cleanup) {
+                e.addSuppressed(cleanup);
+            }
+            throw e;
         }
     }
 

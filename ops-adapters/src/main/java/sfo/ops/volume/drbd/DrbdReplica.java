@@ -37,7 +37,11 @@ record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
         side.link.pairWith(volume, claim.appliance(), call);
         boolean alone = !now.isConnected() && !side.isDiscarding(now) && side.wroteAlone(volume, call);
         boolean discardable = side.discardable.isSet();
-        if (alone && !discardable && record.role() == Role.SECONDARY && record.sync() == Sync.LOST) {
+        if (alone
+                && !discardable
+                && record.role() == Role.SECONDARY
+                && (record.sync() == Sync.LOST
+                        || (record.sync() == Sync.OUTDATED && side.skippedResync(volume, now, call)))) {
             // Record the replica as standalone, so that overwriting it needs an operator's consent. It is ahead of its
             // primary, which happens only if the primary lost its disk.
             side.file.save(record.as(Role.IDLE, Sync.SOLO, record.since()));

@@ -85,6 +85,12 @@ public record DrbdStatus(
                 said.getOrDefault("device minor", "")));
     }
 
+    /** This status with an Outdated local disk. */
+    DrbdStatus outdated() {
+        return new DrbdStatus(
+                role, connection, peerRole, "Outdated", peerDisk, replication, outOfSync, bytes, quorum, frozen, minor);
+    }
+
     public boolean isPrimary() {
         return role.equals("Primary");
     }

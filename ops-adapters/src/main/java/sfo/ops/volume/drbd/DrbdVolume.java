@@ -284,16 +284,37 @@ final class DrbdVolume {
 
     /** Whether DRBD has ended the connection because of a split brain. False if the kernel log cannot be read. */
     boolean hasDiverged(Volume volume, DrbdStatus now, Call call) {
-        if (!now.isStandAlone()) {
-            return false;
-        }
+        return now.isStandAlone() && DrbdKernelLog.showsSplitBrain(kernelLog(call), resource(volume), now.minor());
+    }
+
+    /** Whether the replica is stale even if DRBD reports it as UpToDate. False if the kernel log cannot be read. */
+    boolean skippedResync(Volume volume, DrbdStatus now, Call call) {
+        return DrbdKernelLog.showsSkippedResync(kernelLog(call), resource(volume), now.minor());
+    }
+
+    /** Whether DRBD would serve this primary's clients from a stale replica while the two are connected. */
+    boolean mustStayDisconnected(Volume volume, DrbdStatus now, Call call) {
+        return now.isPrimary() && now.isDetached() && !detached.isSet() && skippedResync(volume, now, call);
+    }
+
+    /**
+     * Whether a managed primary lost its disk while writes were held. DRBD freezes only a primary that has a disk, but may
+     * thaw it when that fails.
+     */
+    boolean detachedWhileFrozen(Volume volume, DrbdStatus now, Call call) {
+        return volume.managedDrbd().isPresent()
+                && now.isPrimary()
+                && now.isDetached()
+                && (now.frozen() || DrbdKernelLog.showsFreeze(kernelLog(call), resource(volume), now.minor()));
+    }
+
+    private String kernelLog(Call call) {
         try {
-            String log = exec.pipe(call, List.of("dmesg"), List.of("grep", "--text", "drbd"))
+            return exec.pipe(call, List.of("dmesg"), List.of("grep", "--text", "drbd"))
                     .out();
-            return DrbdKernelLog.showsSplitBrain(log, resource(volume), now.minor());
         } catch (HostException e) {
-            LOG.warn("Cannot search the kernel log for a split brain of {}: {}", resource(volume), e.getMessage());
-            return false;
+            LOG.warn("Cannot read the kernel log for {}/{}: {}", file.group, file.volume, e.getMessage());
+            return "";
         }
     }
 

@@ -51,6 +51,8 @@ class DrbdDiskTest extends Sandbox {
             Optional.of(new ManagedDrbd("1", 100, Map.of("a", path.toString(), "b", "/dev/sdc"))));
     private final List<String> words = new ArrayList<>();
     private List<String> getGi = MIRRORED;
+    private String status = STATUS;
+    private String kernelLog = "";
     private DrbdMirror mirror;
     private DrbdVolume side;
 
@@ -78,6 +80,12 @@ class DrbdDiskTest extends Sandbox {
             return argv;
         }
         words.addAll(argv);
+        if (argv.contains("dmesg")) {
+            return List.of("echo", kernelLog);
+        }
+        if (argv.contains("disconnect")) {
+            status = status.replace("Connected", "StandAlone");
+        }
         if (argv.contains("get-gi")) {
             return getGi;
         }
@@ -87,7 +95,7 @@ class DrbdDiskTest extends Sandbox {
         if (argv.contains("sh-ll-dev")) {
             return List.of("echo", path.toString());
         }
-        return List.of("printf", "%s", argv.contains("events2") && words.contains("attach") ? STATUS : "");
+        return List.of("printf", "%s", argv.contains("events2") && words.contains("attach") ? status : "");
     }
 
     private void bootWith(Object disk) {
@@ -173,6 +181,58 @@ class DrbdDiskTest extends Sandbox {
         getGi = List.of("false");
         stepDown();
         assertThat(sync()).isEqualTo(Sync.SOLO);
+    }
+
+    private void connected(String role, String disk, String peerRole, String peerDisk) {
+        words.add("attach");
+        status = STATUS.replace("Secondary", role).replace("Inconsistent", disk)
+                + "exists connection connection:Connected role:" + peerRole
+                + "\nexists peer-device replication:Established peer-disk:" + peerDisk;
+    }
+
+    private void promote() throws HostException {
+        mirror.primary().apply(new PrimaryVolume(GROUP, managed, "a", claim(1, "a")), call());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDisklessPrimaryUsesOnlyAResyncedReplica(boolean resynced) throws Exception {
+        wasPrimary(Sync.SOLO);
+        connected("Primary", "Diskless", "Secondary", "UpToDate");
+        kernelLog =
+                "block drbd100: " + (resynced ? "" : "conn( WFBitMapS -> Connected ) ") + "disk( UpToDate -> Failed )";
+        assertThat(sync()).isEqualTo(resynced ? Sync.REPLICATING : Sync.FAILED);
+        assertThat(side.detached.isSet()).isEqualTo(resynced);
+    }
+
+    @Test
+    void aReplicaWhoseResyncWasSkippedIsOutdated() throws Exception {
+        side.file.save(MirrorRecord.fresh(GROUP, managed).as(Role.SECONDARY, Sync.LOST, Instant.now()));
+        connected("Secondary", "UpToDate", "Primary", "Diskless");
+        kernelLog = "block drbd100: conn( WFBitMapT -> Connected ) disk( Outdated -> UpToDate )";
+        assertThat(sync()).isEqualTo(Sync.OUTDATED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"fencing", "no"})
+    void aMirroredDiskIsReattachedOnlyIfItOutlivedTheLink(String suspended) throws Exception {
+        wasPrimary(Sync.REPLICATING);
+        words.add("attach");
+        String diskless = STATUS.replace("Inconsistent", "Diskless");
+        status = diskless.replace("Secondary suspended:no", "Primary suspended:" + suspended);
+        assertThat(sync()).isEqualTo(Sync.FAILED);
+        status = diskless;
+        stepDown();
+        assertThatThrownBy(this::promote).isInstanceOf(HostException.class);
+        assertThat(words.contains("down")).isEqualTo(suspended.equals("fencing"));
+    }
+
+    @Test
+    void aPrimaryWhoseDiskFailsAtTheStartIsStoppedAgain() throws Exception {
+        wasPrimary(Sync.REPLICATING);
+        status = STATUS.replace("Inconsistent", "Diskless");
+        assertThatThrownBy(this::promote).isInstanceOf(HostException.class);
+        assertThat(words).containsSubsequence("attach", "down");
     }
 
     @Test
