@@ -292,9 +292,15 @@ final class DrbdVolume {
         return DrbdKernelLog.showsSkippedResync(kernelLog(call), resource(volume), now.minor());
     }
 
-    /** Whether DRBD would serve this primary's clients from a stale replica while the two are connected. */
-    boolean mustStayDisconnected(Volume volume, DrbdStatus now, Call call) {
-        return now.isPrimary() && now.isDetached() && !detached.isSet() && skippedResync(volume, now, call);
+    /**
+     * Whether this primary has lost its disk while its replica is stale. Over an existing connection, DRBD would serve the
+     * stale data. It refuses a new connection, but the attempt leaves the replica marked as diverged.
+     */
+    boolean mustStayDisconnected(Volume volume, DrbdStatus now, Call call) throws HostException {
+        return now.isPrimary()
+                && now.isDetached()
+                && !detached.isSet()
+                && ((!now.isConnected() && file.need().sync() == Sync.SOLO) || skippedResync(volume, now, call));
     }
 
     /**

@@ -15,6 +15,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Samples;
 import sfo.ops.Sandbox;
@@ -203,6 +204,16 @@ class DrbdDiskTest extends Sandbox {
                 "block drbd100: " + (resynced ? "" : "conn( WFBitMapS -> Connected ) ") + "disk( UpToDate -> Failed )";
         assertThat(sync()).isEqualTo(resynced ? Sync.REPLICATING : Sync.FAILED);
         assertThat(side.detached.isSet()).isEqualTo(resynced);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SOLO", "REPLICATING"})
+    void aDisklessPrimaryStopsWaitingOnlyForAStaleReplica(Sync before) throws Exception {
+        wasPrimary(before);
+        connected("Primary", "Diskless", "Unknown", "DUnknown");
+        status = status.replace("Connected", "Connecting").replace("Established", "Off");
+        assertThat(sync()).isEqualTo(Sync.FAILED);
+        assertThat(words.contains("disconnect")).isEqualTo(before == Sync.SOLO);
     }
 
     @Test
