@@ -6,7 +6,8 @@ import java.nio.file.Path;
 public enum Released {
     V0_1_0_SNAPSHOT("07dbb01"),
     V0_1_0("4f505b09"),
-    V0_2_0("ed114e06");
+    V0_2_0("ed114e06"),
+    V0_3_0("3e276ce0");
 
     public final String commit;
 

@@ -8,20 +8,26 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import sfo.it.cluster.EmbeddedCluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Shell;
 import sfo.it.cluster.Wait;
 import sfo.protocol.json.Json;
+import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 import sfo.testing.Released;
 
-/** The current agents boot from the journals, config backups, keys and volumes that a release left on disk. */
+/** The current agents boot from the journals, backups, keys, volumes, snapshots and copies that a release left on disk. */
 @Execution(ExecutionMode.CONCURRENT)
 class StoredByReleaseIT extends Scenario {
+    /** One kernel cannot mount two copies of a btrfs file system at once. */
+    private static final String SITE_DISKS = "site disks";
+
     @Test
     void pairOfTheNewestReleaseServesAndFailsOver() throws Exception {
         normalPairServesAndFailsOver(Release.NEWEST);
@@ -86,6 +92,55 @@ class StoredByReleaseIT extends Scenario {
         cluster.start();
         assertAsReported(b, reported);
         assertThat(a.sfo.status().group().path("definition")).isEqualTo(reported.at("/group/definition"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "V0_3_0")
+    @HostTest
+    @LongTest
+    @ResourceLock(SITE_DISKS)
+    void snapshotsAreRestoredAndSyncsContinue(Released release) throws Exception {
+        create(SiteFixture.spec());
+        JsonNode reported = unpack(release, "site");
+        cluster.start();
+        cluster.awaitReady(a);
+        assertAsReported(a, reported);
+        SiteFixture.assertServes(cluster, SiteFixture.LATEST);
+        JsonNode snapshots = Json.MAPPER.readTree(
+                cluster.folder().resolve(SiteFixture.SNAPSHOT_LIST).toFile());
+        JsonNode listed = a.sfo.must("snapshot list").json();
+        snapshots
+                .get(0)
+                .fieldNames()
+                .forEachRemaining(
+                        field -> assertThat(listed.findValues(field)).as(field).isEqualTo(snapshots.findValues(field)));
+
+        a.sfo.must("snapshot restore tank before-restore-1 -y");
+        assertThat(a.output("cat", TANK + "/data/file")).isEqualTo("" + SiteFixture.COPIED);
+        SiteFixture.onEachVolume(a, "snapshot restore %s monday -y");
+        SiteFixture.assertServes(cluster, SiteFixture.MONDAY);
+        SiteFixture.mountVault(cluster);
+        SiteFixture.onEachVolume(a, "auto run %s");
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "V0_3_0")
+    @HostTest
+    @LongTest
+    @ResourceLock(SITE_DISKS)
+    void siteIsRebuiltFromItsOffSiteCopies(Released release) throws Exception {
+        create(SiteFixture.spec());
+        JsonNode before = unpack(release, "site").at("/group/definition");
+        Shell.LOCAL.output("rm", "-r", a.data().toString(), b.data().toString());
+        cluster.start();
+        SiteFixture.mountVault(cluster);
+        a.sfo.must("restore demo -y --disable-jobs --from " + SiteFixture.VAULT + "/tank");
+        SiteFixture.assertServes(cluster, SiteFixture.COPIED);
+        JsonNode restored = a.sfo.status().group().path("definition");
+        for (String part : List.of("shares", "targets", "users", "servers")) {
+            assertThat(restored.path(part)).as(part).isNotEmpty().isEqualTo(before.path(part));
+        }
+        assertThat(restored.findValues("destination")).hasSize(2).isEqualTo(before.findValues("destination"));
     }
 
     private JsonNode unpack(Released release, String state) throws Exception {
