@@ -47,7 +47,9 @@ class ExecTest {
     private ProcessHandle child() throws IOException {
         until(() -> Files.exists(folder.resolve("child")));
         long pid = Long.parseLong(Files.readString(folder.resolve("child")).strip());
-        Optional<ProcessHandle> process = ProcessHandle.of(pid).filter(ProcessHandle::isAlive);
+        // A killed orphan counts as alive until process 1 reaps it, but it no longer has a command.
+        Optional<ProcessHandle> process =
+                ProcessHandle.of(pid).filter(found -> found.info().command().isPresent());
         return process.orElseGet(ProcessHandle::current);
     }
 

@@ -203,7 +203,9 @@ class FenceAgentsTest {
         assertThat(found.off()).isTrue();
         assertThat(found.detail()).contains("timed out").endsWith("status check: Status: OFF");
         long child = Long.parseLong(Files.readString(folder.resolve("child")).strip());
-        assertThat(ProcessHandle.of(child).filter(ProcessHandle::isAlive)).isEmpty();
+        // A killed orphan counts as alive until process 1 reaps it, but it no longer has a command.
+        assertThat(ProcessHandle.of(child).flatMap(process -> process.info().command()))
+                .isEmpty();
     }
 
     @Test
