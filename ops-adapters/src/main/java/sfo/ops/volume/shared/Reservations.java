@@ -94,7 +94,7 @@ final class Reservations {
         if (Exec.find(tool).isEmpty()) {
             return Optional.of("the command " + tool + ", which reserves disks, is missing: apt-get install sg3-utils");
         }
-        Output output = run(device, call, "--in", "--readonly", "--report-capabilities");
+        Output output = run(device, call, "--in", "--report-capabilities");
         if (NOT_OFFERED.contains(output.exit())) {
             return Optional.of("the disk does not support persistent reservations (SCSI-3)");
         }
@@ -114,7 +114,7 @@ final class Reservations {
      * @throws HostException if the query fails, or a registered key does not belong to this volume
      */
     Set<ReservationKey> registered(Path device, ReservationKey like, Call call) throws HostException {
-        String output = need(device, run(device, call, "--in", "--readonly", "--read-keys"));
+        String output = need(device, run(device, call, "--in", "--read-keys"));
         Matcher found = KEYS.matcher(output);
         if (!found.find()) {
             throw unexpectedOutput(device, output);
@@ -138,7 +138,7 @@ final class Reservations {
 
     /** The key that holds the reservation. */
     private Optional<ReservationKey> holder(Path device, Call call) throws HostException {
-        String output = need(device, run(device, call, "--in", "--readonly", "--read-reservation"));
+        String output = need(device, run(device, call, "--in", "--read-reservation"));
         Matcher found = HOLDER.matcher(output);
         if (!found.find()) {
             throw unexpectedOutput(device, output);
@@ -284,7 +284,9 @@ final class Reservations {
     }
 
     private Output run(Path device, Call call, String... words) throws HostException {
-        List<String> argv = new ArrayList<>(List.of(tool, "--no-inquiry"));
+        // Open the device read-only, or udev reads it after each command. LIO deadlocks if a preemption aborts such a
+        // read on the same connection.
+        List<String> argv = new ArrayList<>(List.of(tool, "--no-inquiry", "--readonly"));
         argv.addAll(List.of(words));
         argv.add(device.toString());
         Output output = exec.run(call, argv, "");
