@@ -31,7 +31,6 @@ final class IscsiSessions {
     private static final int EXISTS = 15;
 
     private static final int NONE = 21;
-    private static final Duration UDEV_LIMIT = Duration.ofSeconds(5);
 
     private final Exec exec;
     private final String tool;
@@ -100,19 +99,8 @@ final class IscsiSessions {
         Path session = session(lun);
         if (needed(session).equals(List.of(lun.group()))) {
             node(call, lun, NONE, "--logout");
-            awaitLinkRemoved(disk, call.atMost(UDEV_LIMIT));
         }
         forget(session, lun);
-    }
-
-    /**
-     * Waits for udev to remove the LUN's link. A stale link would lead to the next disk that gets the same device name,
-     * even before that disk can be opened.
-     */
-    private static void awaitLinkRemoved(Path disk, Call call) {
-        while (Files.isSymbolicLink(disk) && !call.left().isZero()) {
-            LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
-        }
     }
 
     private Path session(Matcher lun) {

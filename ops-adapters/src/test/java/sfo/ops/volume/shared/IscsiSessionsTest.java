@@ -113,17 +113,4 @@ class IscsiSessionsTest {
         assertThatThrownBy(() -> hung.begin(first, Call.within(Duration.ofMillis(300))))
                 .hasMessageContaining("timed out");
     }
-
-    @Test
-    void aLogoutWaitsUntilUdevHasRemovedTheLink() throws Exception {
-        IscsiSessions sessions = answering("""
-                case "$*" in
-                *--login) touch sda; ln -s sda "$disk"0 ;;
-                *--logout) rm sda; (sleep 0.5; rm "$disk"0) >/dev/null 2>&1 & ;;
-                esac
-                """);
-        sessions.begin(first, call());
-        sessions.end(first, call());
-        assertThat(Files.isSymbolicLink(first)).isFalse();
-    }
 }
