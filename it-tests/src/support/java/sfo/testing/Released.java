@@ -7,7 +7,7 @@ public enum Released {
     V0_1_0_SNAPSHOT("07dbb01"),
     V0_1_0("4f505b09"),
     V0_2_0("ed114e06"),
-    V0_3_0("3e276ce0");
+    V0_3_0("636bde93");
 
     public final String commit;
 
