@@ -377,6 +377,12 @@ public final class VolumeBackEnds implements Mirror {
     }
 
     @Override
+    public void distrustReplica(String group, Volume volume, boolean ahead, Call call) throws HostException {
+        Volume running = running(group, volume);
+        of(running).distrustReplica(group, running, ahead, call);
+    }
+
+    @Override
     public void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException {
         Volume running = running(group, volume);
         of(running).closeTarget(group, running, inOrder, call);

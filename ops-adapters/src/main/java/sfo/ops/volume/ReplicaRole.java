@@ -36,4 +36,16 @@ public interface ReplicaRole {
      * LOST from now on.
      */
     void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException;
+
+    /**
+     * Durably records that the replica is not the copy that the engine takes it for, because it or its primary was
+     * restored from a backup. The next resync then compares or copies the whole volume. The caller repeats this until
+     * that resync begins, and never calls it for a replica that is linked or inconsistent.
+     *
+     * @param ahead whether the replica has acknowledged writes that its primary lacks. If so, it accepts no connection
+     *     and reports SOLO until {@link #openTarget} has saved it as a split-brain copy
+     */
+    default void distrustReplica(String group, Volume volume, boolean ahead, Call call) throws HostException {
+        throw new HostException("the replica of volume " + volume.name() + " does not continue its primary's data");
+    }
 }
