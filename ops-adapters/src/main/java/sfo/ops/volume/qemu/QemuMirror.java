@@ -498,6 +498,11 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     }
 
     @Override
+    public void distrustReplica(String group, Volume volume, boolean ahead, Call call) throws HostException {
+        with(group, volume.name(), side -> Secondary.distrust(side, ahead, call));
+    }
+
+    @Override
     public void connect(
             String group, Volume volume, Claim claim, Target target, boolean equal, OtherSide other, Call call)
             throws HostException {

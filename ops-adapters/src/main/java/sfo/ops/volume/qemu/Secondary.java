@@ -241,6 +241,32 @@ final class Secondary {
         stopExport(side, call);
     }
 
+    /** See {@link sfo.ops.volume.ReplicaRole#distrustReplica}. */
+    static void distrust(QemuVolume side, boolean ahead, Call call) throws HostException {
+        side.examine(call);
+        MirrorRecord record = side.needRecord();
+        boolean inUse = record.role() == Role.PRIMARY
+                ? side.coreDaemon.running() || side.front.running()
+                : record.sync() == Sync.INCONSISTENT || takes(side, record, record.claim());
+        if (inUse) {
+            throw new HostException("volume " + side.name + " is " + record.role() + " and " + record.sync()
+                    + " on this appliance, so it cannot be marked as restored");
+        }
+        MirrorRecord is = record.role() == Role.PRIMARY ? side.ended(record) : record;
+        MirrorRecord next = is;
+        if (ahead && is.sync() != Sync.SOLO) {
+            next = is.was(Role.IDLE, Sync.SOLO, is.since(), is.boot());
+        } else if (is.sync() != Sync.SOLO && is.sync() != Sync.NEW && !hasDivergedWrites(is)) {
+            next = is.was(is.role(), Sync.OUTDATED, is.since(), is.boot());
+        }
+        Optional<Target> offer =
+                next.role() == Role.SECONDARY ? is.target().filter(Secondary::coversEverything) : Optional.empty();
+        side.save(next.linked("", next.sync() == Sync.NEW ? "" : SOME, offer).after(Optional.empty()));
+        if (offer.isEmpty()) {
+            stopExport(side, call);
+        }
+    }
+
     /**
      * The base in an export's name: the session that the replica's data is from, or {@link #SOME}; empty if it has no
      * data.
