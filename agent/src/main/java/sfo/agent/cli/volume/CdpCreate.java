@@ -430,9 +430,9 @@ final class CdpCreate extends Subcommand {
             throw new Invalid(
                     option,
                     what,
-                    "no conflicting option: --backing, --wipe, --keep-data, --mode and --on-link-loss apply only to the built-in"
-                            + " mirror; --drbd, --shared, --iscsi, --btrfs and --zfs exclude each other; --btrfs excludes --fs"
-                            + " zfs");
+                    "no conflicting option: --backing, --wipe and --keep-data apply only to the built-in mirror and"
+                            + " --engine drbd; --mode and --on-link-loss apply only to the built-in mirror; --drbd,"
+                            + " --shared, --iscsi, --btrfs and --zfs exclude each other; --btrfs excludes --fs zfs");
         }
         group.members().forEach(member -> backing.put(member, kind + what));
     }
