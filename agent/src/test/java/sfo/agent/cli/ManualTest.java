@@ -209,7 +209,9 @@ class ManualTest {
     }
 
     private static List<Path> pages() throws IOException {
-        return Stream.concat(Stream.of(README), files(MANUAL, ".md").stream()).toList();
+        return Stream.of(List.of(README), files(MANUAL, ".md"), files(ROOT.resolve(".github"), ".md"))
+                .flatMap(List::stream)
+                .toList();
     }
 
     private static List<Path> files(Path directory, String suffix) throws IOException {
