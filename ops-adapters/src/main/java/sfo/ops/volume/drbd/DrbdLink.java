@@ -9,9 +9,9 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.Volume;
 
 /**
- * Chooses the one member to which a managed resource connects. DRBD accepts a connection from any address, so a group
- * with spares takes two precautions: each pair of members has its own secret, and a replica tries to connect only while
- * its primary invites it. Call with the monitor of the {@link DrbdVolume} held.
+ * Chooses the one member to which a managed resource connects. DRBD accepts a connection from any address, so each pair
+ * of members in a group with spares has its own secret. A replica that has lost its primary soon waits for an invitation,
+ * because that primary may have been restored from a snapshot of its memory, or have chosen another replica. Call with the monitor of the {@link DrbdVolume} held.
  */
 final class DrbdLink {
     private static final Duration INVITATION = Duration.ofSeconds(10);
@@ -22,7 +22,8 @@ final class DrbdLink {
     /** The claim under which a replica has been trying to connect. */
     private Optional<Claim> invitedBy = Optional.empty();
 
-    private long invitedAt;
+    /** When the replica was last connected or invited. */
+    private long contactAt = System.nanoTime();
     /** The members' mirror addresses when the kernel's connection was last compared with them. */
     private Map<String, String> addresses = Map.of();
 
@@ -79,7 +80,7 @@ final class DrbdLink {
 
     void onInvited(Claim claim) {
         invitedBy = Optional.of(claim);
-        invitedAt = System.nanoTime();
+        contactAt = System.nanoTime();
     }
 
     void onHungUp() {
@@ -91,15 +92,15 @@ final class DrbdLink {
         return now.isStandAlone() && invitedBy.equals(Optional.of(claim));
     }
 
-    /** Whether this replica must stop trying to connect, because its primary may have chosen another replica. */
+    /** Whether this replica must stop trying to connect. */
     boolean isUninvited(Volume volume, DrbdStatus now) {
         if (now.isConnected()) {
             invitedBy = Optional.empty();
+            contactAt = System.nanoTime();
         }
-        return hasSpares(volume)
-                && !now.isPrimary()
+        return !now.isPrimary()
                 && !now.isConnected()
                 && !now.isStandAlone()
-                && (invitedBy.isEmpty() || System.nanoTime() - invitedAt > INVITATION.toNanos());
+                && ((hasSpares(volume) && invitedBy.isEmpty()) || System.nanoTime() - contactAt > INVITATION.toNanos());
     }
 }

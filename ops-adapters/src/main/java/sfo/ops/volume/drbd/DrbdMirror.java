@@ -605,6 +605,14 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
     }
 
+    @Override
+    public void distrustReplica(String group, Volume volume, boolean ahead, Call call) throws HostException {
+        DrbdVolume side = side(group, volume.name());
+        synchronized (side) {
+            new DrbdReplica(exec, side, volume).distrust(ahead, call);
+        }
+    }
+
     private void needReplicaOf(String group, Volume volume, Claim claim) throws HostException {
         MirrorRecord record = side(group, volume.name()).file.need();
         if (record.role() != Role.SECONDARY || !record.claim().equals(claim)) {

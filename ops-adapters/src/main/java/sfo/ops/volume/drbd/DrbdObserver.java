@@ -133,6 +133,7 @@ record DrbdObserver(DrbdVolume side) {
         if (now.isEqual()) {
             side.detached.clear();
             side.discardable.clear();
+            side.distrusted.clear();
         } else if (now.isPrimary() && now.peerHasEveryWrite()) {
             side.detached.set();
         } else if (side.dependsOnMetadata(record) && side.detachedWhileFrozen(record.volume(), now, call)) {

@@ -104,6 +104,7 @@ final class DrbdPrimary implements Adapter<PrimaryVolume> {
                     side.hold.beforePromotion(volume, now, connected, call);
                 }
                 side.discardable.clear();
+                side.distrusted.clear();
             }
             side.file.save(promoted(record, resource, connected));
             if (now.isPrimary()) {

@@ -314,7 +314,7 @@ final class DrbdProvisioning implements DrbdProvider {
         if (former.isPresent() && !id(former.get()).equals(id(volume))) {
             files.forgetSecret(side.file.group, former.get());
         }
-        for (MarkerFile marker : List.of(side.detached, side.discardable, side.uninitialized)) {
+        for (MarkerFile marker : List.of(side.detached, side.discardable, side.distrusted, side.uninitialized)) {
             marker.clear();
         }
         side.errors.forget();

@@ -36,8 +36,10 @@ record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
         boolean refused = side.link.wasRefused(now, claim);
         side.link.pairWith(volume, claim.appliance(), call);
         boolean alone = !now.isConnected() && !side.isDiscarding(now) && side.wroteAlone(volume, call);
-        boolean discardable = side.discardable.isSet();
+        boolean distrusted = side.distrusted.isSet() && now.isConsistent();
+        boolean discardable = side.discardable.isSet() && !distrusted;
         if (alone
+                && !distrusted
                 && !discardable
                 && record.role() == Role.SECONDARY
                 && (record.sync() == Sync.LOST
@@ -53,7 +55,8 @@ record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
             side.file.save(record.as(Role.IDLE, Sync.SOLO, record.since()));
             throw new HostException("volume " + volume.name() + " has writes that the primary never received");
         }
-        boolean diverged = alone && !discardable && (record.sync() == Sync.SOLO || record.role() == Role.PRIMARY);
+        boolean diverged =
+                (alone || distrusted) && !discardable && (record.sync() == Sync.SOLO || record.role() == Role.PRIMARY);
         if (diverged) {
             keep(record, call);
         }
@@ -63,7 +66,7 @@ record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
         }
         if (alone && discardable && !refused) {
             side.discardOwnWrites(volume, now, call);
-        } else if (alone || (refused && DrbdLink.hasSpares(volume))) {
+        } else if (alone || distrusted || (refused && DrbdLink.hasSpares(volume))) {
             // Accept a full resync. The requesting primary is authorised, but its DRBD metadata might have no history
             // in common with that of a spare.
             side.giveUp(volume, call);
@@ -72,6 +75,23 @@ record DrbdReplica(Exec exec, DrbdVolume side, Volume volume) {
         side.connect(volume, call);
         side.link.onInvited(claim);
         return next.session();
+    }
+
+    /** See {@code Mirror.distrustReplica}. */
+    void distrust(boolean ahead, Call call) throws HostException {
+        Optional<DrbdStatus> now = side.status(volume, call);
+        if (now.filter(DrbdStatus::isPrimary).isPresent()) {
+            throw new HostException("volume " + volume.name() + " is primary on this appliance; release it first");
+        }
+        MirrorRecord record = side.file.need();
+        side.distrusted.set();
+        if (ahead) {
+            side.discardable.clear();
+            side.file.save(record.was(Role.IDLE, Sync.SOLO, record.since(), record.boot()));
+        }
+        if (now.isPresent()) {
+            side.hangUp(volume, now.get(), call);
+        }
     }
 
     private MirrorRecord opened(MirrorRecord record, Claim claim) {

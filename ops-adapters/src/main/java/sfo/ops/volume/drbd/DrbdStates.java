@@ -97,6 +97,9 @@ final class DrbdStates {
     }
 
     private static MirrorState replica(MirrorRecord record, DrbdStatus now, String resource, boolean diverged) {
+        if (record.role() == Role.IDLE && record.sync() == Sync.SOLO && now.isConsistent() && !now.isConnected()) {
+            return record.state(Role.IDLE, Sync.SOLO, 0, "DRBD: " + now.connection());
+        }
         switch (now.disk()) {
             case "UpToDate", "Consistent" -> {}
             case "Inconsistent" -> {
@@ -116,7 +119,9 @@ final class DrbdStates {
         if (now.isEqual()) {
             return record.state(record.role(), Sync.CLEAN, 0, "");
         }
-        if (record.role() == Role.SECONDARY && now.isStandAlone() && !DrbdLink.hasSpares(record.volume())) {
+        if (record.role() == Role.SECONDARY
+                && now.isStandAlone()
+                && record.volume().managedDrbd().isEmpty()) {
             return record.state(Role.SECONDARY, Sync.FAILED, 0, standAlone(resource, diverged));
         }
         return record.state(record.role(), lost(record), 0, "DRBD: " + now.connection());

@@ -53,6 +53,7 @@ final class DrbdVolume {
     final MarkerFile detached;
     final DiskErrors errors;
     final MarkerFile discardable;
+    final MarkerFile distrusted;
     final MarkerFile keeping;
     final MarkerFile uninitialized;
     /** The split-brain copy in progress, if any. */
@@ -91,6 +92,7 @@ final class DrbdVolume {
         detached = new MarkerFile(file.sibling("detached"), "The replica has writes that this disk lacks.");
         discardable =
                 new MarkerFile(file.sibling("discardable"), "No client knows of the writes that only this disk has.");
+        distrusted = new MarkerFile(file.sibling("distrusted"), "The next resync must copy the whole volume.");
         keeping = new MarkerFile(file.sibling("keep"), "The creation of this volume from existing data is unfinished.");
         uninitialized = new MarkerFile(file.sibling("uninitialized"), "DRBD's metadata has yet to be written.");
     }

@@ -21,6 +21,7 @@ import sfo.ops.Samples;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.guard.ChangeDetector;
 import sfo.ops.volume.guard.Trust;
@@ -85,7 +86,7 @@ class DrbdDiskTest extends Sandbox {
             return List.of("echo", kernelLog);
         }
         if (argv.contains("disconnect")) {
-            status = status.replace("Connected", "StandAlone");
+            status = status.replaceAll("Connected|Connecting", "StandAlone");
         }
         if (argv.contains("get-gi")) {
             return getGi;
@@ -244,6 +245,21 @@ class DrbdDiskTest extends Sandbox {
         status = STATUS.replace("Inconsistent", "Diskless");
         assertThatThrownBy(this::promote).isInstanceOf(HostException.class);
         assertThat(words).containsSubsequence("attach", "down");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDistrustedReplicaIsCopiedInFull(boolean ahead) throws Exception {
+        side.file.save(
+                MirrorRecord.fresh(GROUP, managed).under(claim(2, "b")).as(Role.SECONDARY, Sync.LOST, Instant.now()));
+        connected("Secondary", "UpToDate", "Unknown", "DUnknown");
+        status = status.replace("Connected", "Connecting").replace("Established", "Off");
+        mirror.distrustReplica(GROUP, managed, ahead, call());
+        assertThat(words).contains("disconnect");
+        assertThat(sync()).isEqualTo(ahead ? Sync.SOLO : Sync.LOST);
+        open(managed);
+        assertThat(words).contains("create-md");
+        assertThat(SplitBrainCopy.in(side.folder(), "tank")).hasSize(ahead ? 1 : 0);
     }
 
     @Test
