@@ -12,7 +12,7 @@ export function replicaHolders({ members, replicas }) {
 export function protectionCard({ definition, active, reasons, drill, servedHere }, { now }) {
   const holders = replicaHolders(definition);
   const spares = definition.members.filter(member => !holders.includes(member));
-  const stopped = reasons.find(reason => reason.code === 'AUTO-FAILOVER-STOPPED');
+  const stopped = reasons.find(reason => ['AUTO-FAILOVER-STOPPED', 'AUTO-FAILOVER-UNAVAILABLE'].includes(reason.code));
   const unknown = !servedHere || reasons.some(reason => reason.code === 'CHECK-INCOMPLETE');
   const offline = unit => reasons.some(reason => reason.code === 'RESOURCE-OFFLINE' && reason.resource === `unit:${unit}`);
   return card('Protection', null, h('ul.rows', {},

@@ -38,6 +38,8 @@ final class Group {
     /** The records whose writes were acknowledged to a client. */
     private final Set<Integer> acknowledged = new TreeSet<>();
 
+    private final ReplicaErrorWindow window = new ReplicaErrorWindow();
+
     private int lastRecord;
     /** When a write last succeeded. */
     long servedAt;
@@ -236,7 +238,7 @@ final class Group {
                 boolean written = !participant.faults.failsClients() && mirror.write(participant, record);
                 servedAt = written ? world.now() : servedAt;
                 if (written && !isExemptFromI4(participant)) {
-                    acknowledged.add(record);
+                    acknowledged.addAll(window.guaranteed(participant, record));
                 }
             }
         }
@@ -260,6 +262,10 @@ final class Group {
                                                 && world.network.apart(participant.number, other.number)
                                                 && world.network.bothWays(
                                                         Network.LAN, other.number, Network.PING_TARGET))));
+    }
+
+    void onReplicaError(Participant primary) {
+        window.open(primary);
     }
 
     /** Whether a third voter relays the heartbeats of {@code participant} to {@code by}. */

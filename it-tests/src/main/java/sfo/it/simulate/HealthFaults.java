@@ -59,6 +59,10 @@ final class HealthFaults {
         return present.stream().anyMatch(fault -> fault.isOf(kind));
     }
 
+    boolean hasHungDisk() {
+        return present.contains(HealthFault.HUNG_DISK);
+    }
+
     boolean failsClients() {
         return present.stream().anyMatch(fault -> fault != HealthFault.DEAD_LINK);
     }

@@ -92,11 +92,14 @@ final class Mirror {
 
     /** Whether the link works. A failure of the primary's own disk fails client writes but leaves the link up. */
     private boolean linked(Participant primary, Participant secondary) {
+        return !secondary.copy.broken && carriesRequests(primary, secondary);
+    }
+
+    private boolean carriesRequests(Participant primary, Participant secondary) {
         return !primary.copy.link.isEmpty()
                 && primary.copy.link.equals(secondary.copy.link)
                 && secondary.node.power
                 && secondary.copy.role == Role.SECONDARY
-                && !secondary.copy.broken
                 && world.network.bothWays(Network.STORAGE, primary.number, secondary.number);
     }
 
@@ -123,7 +126,7 @@ final class Mirror {
         } else if (stalledSince < 0) {
             stalledSince = world.now();
             // Assume the worst case, in which a TCP reset starts the primary's write hold at once.
-            boolean holds = world.automatic && world.rules.holdsWrites() && p.copy.sync == Sync.REPLICATING;
+            boolean holds = p.copy.timedHold && p.copy.sync == Sync.REPLICATING;
             stallEnds = world.now()
                     + (holds ? Timings.WRITE_HOLD.toMillis() : SHORTEST_STALL + world.randomInt(STALL_SPREAD));
         } else if (world.now() >= stallEnds) {
@@ -324,6 +327,9 @@ final class Mirror {
             return false;
         }
         Participant s = other(participant);
+        if (s.copy.broken && !s.faults.hasHungDisk() && !s.node.frozen && carriesRequests(participant, s)) {
+            continueAfterReplicaError(participant);
+        }
         boolean both = linked(participant, s) && !s.node.frozen;
         switch (mine.sync) {
             case REPLICATING -> {
@@ -348,6 +354,18 @@ final class Mirror {
                 return false;
             }
         }
+    }
+
+    /** Neither engine holds writes when the replica answers one with an I/O error. */
+    private void continueAfterReplicaError(Participant primary) {
+        world.log(primary.name + " continues alone after a write error of its replica");
+        if (primary.copy.sync == Sync.REPLICATING) {
+            group.onReplicaError(primary);
+        }
+        primary.copy.link = "";
+        primary.copy.setSync(Sync.SOLO, primary.node.wall());
+        primary.copy.release();
+        stalledSince = -1;
     }
 
     // --- plan steps

@@ -64,6 +64,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 import sfo.protocol.peer.GroupMessage;
@@ -559,45 +560,9 @@ enum Mutation {
                     input);
         }
     }),
-    /** Fails over automatically from a primary that continues standalone without holding writes. */
-    AUTOMATE_WITHOUT_THE_HOLD(World.FIRST_AUTOMATIC + World.WITH_TIMING_RULE, new Rules() {
-        @Override
-        boolean holdsWrites() {
-            return false;
-        }
-    }),
-    /** Resumes without waiting for the write hold. */
-    RESUME_WITHOUT_THE_HOLD(World.FIRST_INTERRUPTED + World.WITH_TIMING_RULE, new Rules() {
-        @Override
-        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            boolean failedHandOver = input instanceof Input.SagaEnded ended
-                    && ended.state().handOver().filter(over -> !over.opened()).isPresent();
-            UnaryOperator<GroupDefinition> manual =
-                    d -> d.withAutoFailover(Optional.empty()).above(d.version() - 1);
-            return super.member(
-                    me, failedHandOver ? seeing(state, manual, state.autoStop()) : state, memory, now, input);
-        }
-    }),
-    /** Fails over automatically however long fencing took. */
-    AUTOMATE_AFTER_A_SLOW_FENCE(World.FIRST_INTERRUPTED + World.WITH_TIMING_RULE, new Rules() {
-        @Override
-        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            boolean vote = input instanceof Input.Received heard && heard.message() instanceof GroupMessage.Acknowledge;
-            Optional<Operation> early = memory.operation()
-                    .map(o -> vote && o.stage() instanceof FailoverState.Voting
-                            ? new Operation(
-                                    o.requestId(),
-                                    o.request(),
-                                    o.startedAt(),
-                                    o.startedAt(),
-                                    o.waitingSinceWall().minusNanos(o.waitingSince() - o.startedAt()),
-                                    o.saga(),
-                                    o.stage())
-                            : o);
-            return super.member(
-                    me, state, with(memory, memory.replicas(), memory.lease(), memory.giver(), early), now, input);
-        }
-    }),
+    /** Fails over automatically although the group does not use the replica vote. */
+    AUTOMATE_WITHOUT_THE_VOTE(World.FIRST_AUTOMATIC + World.WITH_TIMING_RULE, VoteDefects.assumingTheVote()),
+
     /** Fails over automatically during maintenance. */
     AUTOMATE_IN_MAINTENANCE(World.FIRST_AUTOMATIC, new Rules() {
         @Override
@@ -659,18 +624,6 @@ enum Mutation {
         boolean isDrillDue(DrillSchedule schedule, Optional<Drill> last, Instant now) {
             return last.filter(drill -> drill.started().isAfter(now)).isEmpty()
                     && super.isDrillDue(schedule, last, now);
-        }
-    }),
-    /** Trusts the wall clock for the time since replication stopped. */
-    TRUST_A_CLOCK_THAT_WAS_SET_BACK(World.FIRST_AUTOMATIC + World.WITH_TIMING_RULE, new Rules() {
-        @Override
-        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            ReplicaMemory undated = new ReplicaMemory(
-                    memory.replicas().states(),
-                    LossTimes.NONE,
-                    memory.replicas().stopping());
-            Memory forgetful = with(memory, undated, memory.lease(), memory.giver(), memory.operation());
-            return super.member(me, state, forgetful, now, input);
         }
     }),
     /** Takes a group back from the silent receiver of a handover, ignoring writes that only the receiver may have. */
@@ -821,13 +774,14 @@ enum Mutation {
 
     private static GroupState seeing(
             GroupState s, UnaryOperator<GroupDefinition> change, Optional<GroupEvent.AutoFailoverStopped> stop) {
-        return seeing(s, change, stop, s.replicasSettled());
+        return seeing(s, change, stop, s.replicas(), s.replicasSettled());
     }
 
     static GroupState seeing(
             GroupState s,
             UnaryOperator<GroupDefinition> change,
             Optional<GroupEvent.AutoFailoverStopped> stop,
+            ReplicaRecord replicas,
             boolean settled) {
         return new GroupState(
                 s.ordinal(),
@@ -851,7 +805,7 @@ enum Mutation {
                 s.unmirrored(),
                 s.skipped(),
                 stop,
-                s.replicas(),
+                replicas,
                 settled,
                 s.destroyed());
     }

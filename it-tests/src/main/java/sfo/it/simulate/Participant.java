@@ -679,6 +679,9 @@ final class Participant {
         if (setting.suspended() || failedUnder.equals(Optional.of(setting.since()))) {
             throw new World.Violation("stop", name + " fails over automatically after it should have stopped");
         }
+        if (group.hasVolume() && !usesVote()) {
+            throw new World.Violation("vote", name + " fails over automatically without the replica vote");
+        }
         world.automaticFailovers++;
     }
 
@@ -935,6 +938,11 @@ final class Participant {
                                         || f.request().override().isPresent()))
                         || (w instanceof OperatorRequest.Undo u && u.request().acceptLoss()))
                 .isPresent();
+    }
+
+    /** Whether it knows that no standby can be elected without accepting loss. */
+    boolean mayWriteAlone() {
+        return state.mayWriteAlone();
     }
 
     boolean usesVote() {

@@ -31,7 +31,10 @@ final class Replication {
 
     private static final BiConsumer<Replication, MirrorTask> TASKS = new Dispatch<MirrorTask, Replication>(
                     MirrorTask.class)
-            .on(MirrorTask.Serve.class, (r, task) -> r.end(task, ""))
+            .on(MirrorTask.Serve.class, (r, task) -> {
+                r.participant.copy.timedHold = task.holdsWrites();
+                r.end(task, "");
+            })
             .on(MirrorTask.Arm.class, (r, task) -> {
                 r.participant.copy.armed = task.holds();
                 r.end(task, "");

@@ -90,11 +90,6 @@ class Rules {
         return true;
     }
 
-    /** Whether a primary holds writes back after it loses its replica, in a group with automatic failover. */
-    boolean holdsWrites() {
-        return true;
-    }
-
     List<Reason> againstDrill(GroupViews.Known known, String self) {
         return DrillRules.against(known, self);
     }

@@ -50,6 +50,9 @@ final class VolumeCopy {
     /** Whether new links are created with a write hold. This setting survives a power cut. */
     boolean armed;
 
+    /** Whether writes wait for a fixed time after a link is lost. This setting survives a power cut. */
+    boolean timedHold;
+
     /** Whether the last link was created with a write hold that has not been released yet. */
     boolean held;
 

@@ -8,6 +8,8 @@ import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.Moment;
+import sfo.protocol.events.GroupEvent;
+import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Hold;
 import sfo.protocol.model.MirrorState.Role;
@@ -26,7 +28,37 @@ final class VoteDefects {
         return new Rules() {
             @Override
             Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-                return super.member(me, Mutation.seeing(state, d -> d, state.autoStop(), true), memory, now, input);
+                return super.member(
+                        me,
+                        Mutation.seeing(state, d -> d, state.autoStop(), state.replicas(), true),
+                        memory,
+                        now,
+                        input);
+            }
+        };
+    }
+
+    /** Makes the voters of a group without the replica vote act as if they had recorded the standby as current. */
+    static Rules assumingTheVote() {
+        return new Rules() {
+            @Override
+            Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+                String owner = state.claim().appliance();
+                ReplicaRecord assumed = state.definition()
+                        .filter(group -> state.replicas().isNone() && !owner.equals(me.self()))
+                        .flatMap(group -> group.standbyOf(owner))
+                        .map(standby -> new ReplicaRecord(Claim.NONE, 0, standby, true))
+                        .orElse(state.replicas());
+                GroupState seen = Mutation.seeing(state, d -> d, state.autoStop(), assumed, state.replicasSettled());
+                Decision decision = super.member(me, seen, memory, now, input);
+                // The journal must not learn of the assumption.
+                List<GroupEvent> events = decision.events().stream()
+                        .map(event -> event instanceof GroupEvent.ReplicaRecorded e
+                                        && e.replicas().isNone()
+                                ? new GroupEvent.ReplicaRecorded(e.ordinal(), ReplicaRecord.NONE, true, e.at())
+                                : event)
+                        .toList();
+                return new Decision(decision.memory(), events, decision.effects());
             }
         };
     }

@@ -276,6 +276,26 @@ class SimulationTest {
         }
     }
 
+    /** The standby's disk fails a write, and the active appliance loses power at various times after that. */
+    @ParameterizedTest
+    @ValueSource(longs = {0, 4, 3_000_000_000L, 3_000_000_004L})
+    void writesAfterAReplicaErrorAreLostOnlyWithinTheDocumentedMoment(long seed) {
+        List<Simulation.Result> results = LongStream.of(150, 200, 300, 500, 1_000, 2_000, 3_000, 4_500, 6_000)
+                .mapToObj(delay -> Simulation.run(
+                        new Rules(),
+                        seed,
+                        2,
+                        List.of(
+                                new Action(5_000, Action.Kind.REPLICAS_FAIL, 1, 0, 0),
+                                new Action(5_000 + delay, Action.Kind.POWER_CUT, 0, 0, 0),
+                                new Action(20_000, Action.Kind.FAILOVER, 1, 0, 0),
+                                new Action(50_000, Action.Kind.POWER_ON, 0, 0, 0))))
+                .toList();
+        assertThat(results)
+                .allMatch(result -> result.violation().isEmpty())
+                .anyMatch(result -> logContains(result, "a continues alone after a write error"));
+    }
+
     @Test
     void anApplianceThatDiedInAnUndoAndReturnsCutOffDoesNotOutrankItsSuccessor() {
         List<Action> actions = List.of(

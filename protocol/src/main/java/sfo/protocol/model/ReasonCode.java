@@ -20,6 +20,11 @@ public enum ReasonCode {
             "[Automatic failover](../operate/automatic-failover.md) has stopped after a failed attempt or repeated failovers",
             "Fix the cause, then run `sfo group set GROUP --auto-failover on`",
             Weight.WARNS),
+    AUTO_FAILOVER_UNAVAILABLE(
+            Area.LIVENESS,
+            "Automatic failover is on, but does not start because the group does not use the [replica vote](../operate/replica-vote.md#requirements)",
+            "Start every voter, and upgrade those that run 0.1.0",
+            Weight.WARNS),
     AUTO_FAILOVER_UNSAFE(
             Area.LIVENESS,
             "Automatic failover is on, but a member has neither a lease nor a fence device to rely on",

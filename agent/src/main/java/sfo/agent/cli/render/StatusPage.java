@@ -142,6 +142,9 @@ public record StatusPage(
         if (ReasonCode.AUTO_FAILOVER_STOPPED.isIn(group.reasons())) {
             return "stopped (see below)";
         }
+        if (ReasonCode.AUTO_FAILOVER_UNAVAILABLE.isIn(group.reasons())) {
+            return "on, but unavailable (see below)";
+        }
         GroupDefinition definition = group.definition();
         return definition.maintenance().contains(group.claim().appliance())
                         || definition.replicaHolders().stream()

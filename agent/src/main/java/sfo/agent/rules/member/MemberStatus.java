@@ -141,7 +141,7 @@ public final class MemberStatus {
         }
         Map<String, String> stops = new TreeMap<>(Map.of(me.self(), AutomaticFailover.stopReason(journal)));
         memory.liveness().heartbeats().forEach((member, beat) -> stops.put(member, beat.autoStopped()));
-        return Stream.concat(
+        Stream<Reason> stopped = Stream.concat(
                         Stream.of("automatic failover has stopped after two failovers within an hour")
                                 .filter(text -> setting.get().suspended()),
                         stops.entrySet().stream()
@@ -151,7 +151,10 @@ public final class MemberStatus {
                 .map(text -> ReasonCode.AUTO_FAILOVER_STOPPED.warns(
                         text,
                         "after fixing the cause, on the active appliance run: sfo group set " + me.group()
-                                + " --auto-failover on"))
-                .toList();
+                                + " --auto-failover on"));
+        Stream<Reason> unavailable = journal.definition().stream()
+                .filter(group -> VoteRules.barsAutomaticFailover(group, journal.replicas()))
+                .map(VoteRules::automaticFailoverUnavailable);
+        return Stream.concat(stopped, unavailable).toList();
     }
 }

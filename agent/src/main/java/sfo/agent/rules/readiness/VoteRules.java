@@ -48,6 +48,23 @@ public final class VoteRules {
                 || group.volumes().stream().allMatch(volume -> volume.drbd().isEmpty());
     }
 
+    /**
+     * Whether automatic failover must wait for the replica vote to start. Only an operator can tell that a primary which
+     * needs no vote has not written alone (ADR 0009).
+     */
+    public static boolean barsAutomaticFailover(GroupDefinition group, ReplicaRecord record) {
+        return !group.mirroredVolumes().isEmpty() && !decides(group, record);
+    }
+
+    /** The finding for a group whose automatic failover is on but barred. */
+    public static Reason automaticFailoverUnavailable(GroupDefinition group) {
+        return ReasonCode.AUTO_FAILOVER_UNAVAILABLE.warns(
+                "no automatic failover starts, because the group does not use the replica vote",
+                "the vote needs "
+                        + against(group).orElse("every voter to respond once, with version 0.2.0 or later")
+                        + "; to check the voters, run: sfo members");
+    }
+
     /** Whether a voter with this record agrees that the candidate's replica has every acknowledged write. */
     public static boolean vouches(ReplicaRecord record, String candidate, Basis basis) {
         return record.names(candidate)

@@ -30,11 +30,7 @@ import sfo.protocol.events.GroupEvent;
 import sfo.protocol.events.SagaEvent;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.GroupDefinition;
-import sfo.protocol.model.MirrorState.Sync;
-import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
-import sfo.protocol.model.Timings;
-import sfo.protocol.model.Volume;
 
 /**
  * Decides when a failover starts without an operator (ADR 0009). It submits the same request as {@code sfo failover}
@@ -97,7 +93,7 @@ public final class AutomaticFailover {
         String active = context.claim().appliance();
         if (!context.exists()
                 || !isEnabled(context.definition(), active)
-                || (liveness.state(active) != PeerState.DOWN && !hasLostAgent())
+                || (liveness.state(active) != PeerState.DOWN && !lease.hasExpired(AGENT_GRACE))
                 || !mayStart(active)) {
             return Optional.empty();
         }
@@ -132,15 +128,6 @@ public final class AutomaticFailover {
         Requests.Failover options = new Requests.Failover(
                 context.group(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), false, false);
         return Optional.of(new OperatorRequest.Failover(options, new Operator(0, OPERATOR, evidence)));
-    }
-
-    /**
-     * Whether the active appliance's agent has been gone long enough for a failover. Always false if the group has
-     * mirrored volumes and does not use the replica vote. Timing alone cannot prove that a replica is up to date while
-     * the primary's host still runs.
-     */
-    private boolean hasLostAgent() {
-        return (isDecidedByVote() || context.definition().mirroredVolumes().isEmpty()) && lease.hasExpired(AGENT_GRACE);
     }
 
     /**
@@ -213,7 +200,7 @@ public final class AutomaticFailover {
                 && group.former().isEmpty()
                 && replicas.replicated().count() == group.mirroredVolumes().size()
                 && ProtectionRules.againstAutoFailover(group).isEmpty()
-                && VoteRules.restrainsDrbd(group, journal.replicas())
+                && !VoteRules.barsAutomaticFailover(group, journal.replicas())
                 && ((LeaseRules.binds(group)
                                 && lease.extensions().delay(context.self()).isZero())
                         || context.me().fenceAgent(active).isPresent());
@@ -245,46 +232,11 @@ public final class AutomaticFailover {
         return isRunning() && !isEnabled(assessment.group(), assessment.from());
     }
 
-    /**
-     * Refuses an automatic failover that has taken so long that it could lose writes. An appliance that is cut off from
-     * all voters may serve clients until it is fenced or its lease expires. Without the replica vote, the replica has
-     * every acknowledged write only if the primary was still holding writes back when it stopped serving (I4).
-     */
-    Optional<Reason> tooLate(Assessment assessment) {
-        if (!isRunning() || isDecidedByVote()) {
-            return Optional.empty();
-        }
-        Duration hold = Timings.WRITE_HOLD;
-        String from = assessment.from();
-        Instant stoppedAt = assessment.isFenced()
-                ? operation.get().waitingSinceWall()
-                : context.now().wall();
-        long stopped = assessment.isFenced()
-                ? operation.get().waitingSince()
-                : context.now().nanos();
-        // If the last response predates this run of the agent, its age is unknown. Assume that the whole write hold has
-        // passed.
-        Duration silent = liveness.lastResponse(from)
-                .filter(response -> response.isAfter(resume.memory().idleSince()))
-                .map(response -> response.age(stopped))
-                .orElse(hold);
-        boolean trustworthy = replicas.areLossTimesTrustworthy(context.now().wall());
-        for (Volume volume : assessment.group().mirroredVolumes()) {
-            Duration unmirrored = replicas.states().stream()
-                    .filter(state -> state.volume().equals(volume.name()) && state.sync() != Sync.REPLICATING)
-                    .flatMap(state -> state.since().stream())
-                    .map(since -> Duration.between(since, stoppedAt))
-                    .findFirst()
-                    .orElse(silent.plus(Timings.REPLICA_TIMEOUT));
-            if (!trustworthy || unmirrored.compareTo(hold) >= 0 || silent.compareTo(hold) >= 0) {
-                return Optional.of(ReasonCode.MIRROR_BEHIND.lossy(
-                        from + " is not known to have stopped within " + hold.toSeconds()
-                                + " s after replication of volume " + volume.name() + " did",
-                        "if you have verified that " + from + " was down all that time, run: sfo failover "
-                                + context.group()));
-            }
-        }
-        return Optional.empty();
+    /** Whether the replica vote has ended since this attempt started. */
+    boolean hasLostVote(Assessment assessment) {
+        return isRunning()
+                && VoteRules.barsAutomaticFailover(
+                        assessment.group(), context.journal().replicas());
     }
 
     /**

@@ -374,7 +374,7 @@ public final class FailoverMachine {
     // --- Handlers for the Voting state
 
     private Optional<Basis> basis(Assessment assessment) {
-        return Optional.of(preflight.basis(assessment.group()))
+        return Optional.of(automatic.isRunning() ? Basis.RECORD : preflight.basis(assessment.group()))
                 .filter(basis -> !options().acceptLoss()
                         && !assessment.group().mirroredVolumes().isEmpty());
     }
@@ -463,15 +463,13 @@ public final class FailoverMachine {
             // This appliance's own replica record has changed since the pre-flight checks, and now marks the replicas
             // as outdated.
             abandon(takeover, "the replicas are outdated", outdated(assessment, context.self()));
+        } else if (automatic.hasLostVote(assessment)) {
+            abandon(
+                    takeover,
+                    "the replica vote ended",
+                    FailoverRefusals.because(assessment, "the group no longer uses the replica vote"));
         } else {
-            automatic
-                    .tooLate(assessment)
-                    .ifPresentOrElse(
-                            reason -> abandon(
-                                    takeover,
-                                    "the automatic failover came too late",
-                                    FailoverRefusals.because(assessment, "writes may be missing", reason)),
-                            () -> start(takeover));
+            start(takeover);
         }
     }
 

@@ -81,7 +81,7 @@ public final class LocalReplicas {
 
     /**
      * How long this appliance must wait before it writes without a replica that the standby considers up to date. Zero
-     * unless an automatic failover may rely on timing instead of the replica vote (ADR 0009).
+     * unless the automatic failover of a standby that runs 0.3.0 or earlier may rely on timing (ADR 0009).
      */
     public Duration writeHold() {
         boolean automatic = context.journal()

@@ -33,7 +33,7 @@ import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
 
-/** With automatic failover but no replica vote, an isolated primary does not write alone during the write hold (I4). */
+/** A standby of 0.3.0 or earlier fails over without the replica vote, so its primary still observes the write hold (I4). */
 class TimedWriteHoldTest {
     private static final GroupDefinition MANUAL = Voting.group(Voting.witness(0));
     private static final GroupDefinition AUTOMATIC = MANUAL.withAutoFailover(Optional.of(AutoFailover.on(NOON)));
