@@ -1,4 +1,6 @@
 package sfo.it.simulate;
+import sfo.agent.rules.definition.ManagedDrbdRules;
+import sfo.protocol.model.ManagedDrbd;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -81,6 +83,9 @@ final class Group {
         if (world.spares && members > 2) {
             main = main.withReplicas(List.of(main.home()));
         }
+        if (world.drbd) {
+            main = main.withVolumes(List.of(onDrbd(main.volumes().get(0)))).above(0);
+        }
         if (World.hasUnitsAndDrills(seed)) {
             main = Drills.scheduled(Units.added(main), world.wall()).above(0);
         }
@@ -110,6 +115,11 @@ final class Group {
                                     : Optional.empty()))));
         }
         return List.copyOf(all);
+    }
+
+    private static Volume onDrbd(Volume draft) {
+        var survey = new ManagedDrbd.Survey("10.78.0.1", 2 * draft.bytes(), List.of(), List.of());
+        return ManagedDrbdRules.plan("g", draft, draft.bytes(), "1", List.of(), List.of(survey));
     }
 
     private static int shortestLease(long seed) {

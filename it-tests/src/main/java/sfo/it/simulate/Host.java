@@ -162,6 +162,10 @@ final class Host {
     }
 
     void revert(Saga saga, String id, Step step, Facts was) {
+        if (world.drbd && participant.faults.hasHungDisk() && participant.isPrimary() && step.phase() != Phase.OPEN) {
+            participant.node.later(1_000, () -> revert(saga, id, step, was));
+            return;
+        }
         start(step, () -> {
             endOrphans(id, step);
             if (world.chance(failureRate)) {

@@ -1,4 +1,5 @@
 package sfo.it.simulate;
+import sfo.agent.rules.member.handover.CessionState;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -712,6 +713,22 @@ enum Mutation {
     MOVE_WITHOUT_A_MAJORITY(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.handingOverWithoutAMajority()),
     /** Cedes a group to a standby that lacks writes. */
     CEDE_WITHOUT_PROOF(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.cedingWithoutProof()),
+    /** Cedes a group from a hung disk while the lease still lets clients in. */
+    CEDE_DURING_THE_LEASE(World.FIRST_WITH_HEALTH_FAULTS, new Rules() {
+        @Override
+        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+            if (memory.operation().filter(o -> o.stage() instanceof CessionState.Isolating).isEmpty()) {
+                return super.member(me, state, memory, now, input);
+            }
+            long earlier = now.nanos() - Timings.EXTENDED_LEASE.toNanos() / 4;
+            LeaseMemory expired = new LeaseMemory(memory.lease().activeHeardAt(), earlier, earlier);
+            Optional<Operation> waited = memory.operation()
+                    .map(o -> new Operation(
+                            o.requestId(), o.request(), earlier, earlier, o.waitingSinceWall(), o.saga(), o.stage()));
+            return super.member(me, state, with(memory, memory.replicas(), expired, memory.giver(), waited), now, input);
+        }
+    }),
+
     /** Ignores health faults: neither repairs them nor hands the group over. */
     IGNORE_THE_HEALTH_PROBES(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.ignoringFaults());
 

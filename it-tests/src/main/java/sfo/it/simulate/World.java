@@ -85,6 +85,8 @@ final class World {
      * advice.
      */
     final boolean healthFaults;
+    /** Whether the volume is defined as managed DRBD, which cannot be released while its disk hangs. */
+    final boolean drbd;
     /** Whether each appliance has a fence device for all others. */
     final boolean fences;
 
@@ -133,6 +135,7 @@ final class World {
         this.automatic = isAutomatic(seed);
         this.fences = automatic && seed % 3 != 0;
         this.upgradeAt = automatic && seed % 500 >= WITH_TIMING_RULE ? (seed % 7 < 2 ? 40_000 : Long.MAX_VALUE) : 0;
+        this.drbd = healthFaults && seed / 6 % 2 == 1 && seed % 3 != 1 && (witness || automatic) && upgradeAt == 0;
         this.backups = hasBackups(seed);
         this.groups = Group.all(this, seed, members);
         for (int i = 0; i < appliances(seed, members); i++) {

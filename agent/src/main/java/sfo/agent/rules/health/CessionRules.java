@@ -1,4 +1,5 @@
 package sfo.agent.rules.health;
+import sfo.protocol.model.Fault;
 
 import java.util.List;
 import java.util.Optional;
@@ -58,6 +59,14 @@ public final class CessionRules {
         return states.stream()
                 .filter(state -> state.volume().equals(volume.name()))
                 .findFirst();
+    }
+
+    /** Whether a disk of DRBD hangs. DRBD can give it up only by force, which may crash the kernel. */
+    public static boolean blocksRelease(GroupDefinition group, List<Fault> faults) {
+        return faults.stream()
+                .filter(fault -> fault.kind() == Fault.Kind.DISK && fault.hangs())
+                .anyMatch(fault ->
+                        group.volume(fault.name()).flatMap(Volume::managedDrbd).isPresent());
     }
 
     public static Reason behind(String group, String volume, String standby) {

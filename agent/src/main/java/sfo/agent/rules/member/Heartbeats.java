@@ -82,7 +82,8 @@ final class Heartbeats {
         if (beat.claim().equals(context.claim()) && beat.leased()) {
             m.lease.bind();
         }
-        if (beat.claim().equals(context.claim()) && beat.standingBy() && !ownsClaim) {
+        // A claim is ceded only after every earlier lease has ended, even if its former owner still has resources.
+        if (beat.claim().equals(context.claim()) && (beat.standingBy() || beat.claim().isCeded()) && !ownsClaim) {
             m.lease.onReleased(from);
         }
         m.lease.renew();

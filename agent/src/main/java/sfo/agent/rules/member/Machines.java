@@ -80,7 +80,7 @@ final class Machines {
         definitions = new DefinitionReceiver(context, lease, claims, election, sagas);
         standby = new StandbyChange(context, liveness, replicas);
         change = new ChangeMachine(context, definedAt, liveness, vote, lease, claims, sagas, health, resume, standby);
-        cession = new Cession(context, liveness, replicas, health, claims, election, sagas);
+        cession = new Cession(context, liveness, replicas, lease, health, claims, election, sagas);
         preparation = new HandoverPreparation(context, liveness, replicas, health, sagas, standby, cession);
         giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, claims, election);
         receiver = new HandoverReceiver(context, memory.receiver(), lease, claims, sagas);

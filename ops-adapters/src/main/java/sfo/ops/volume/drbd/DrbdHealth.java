@@ -115,44 +115,53 @@ final class DrbdHealth implements VolumeHealth {
     }
 
     /**
-     * Detaches a hung disk, so that the replica completes the requests. On a primary without usable data, all requests
-     * fail instead. DRBD crashes the kernel if a detached disk completes a request later, so this is done only to
-     * release the volume, and only after the driver's time for completing or failing the request has expired.
+     * Waits for a hung disk. If the standby takes over meanwhile, it ends the connection, and the wait has no limit
+     * because no client depends on it.
+     *
+     * <p>Otherwise the disk is detached once its driver's time for completing or failing a request has expired, so that
+     * the replica completes the requests. That is the last resort, because DRBD crashes the kernel if a detached disk
+     * completes a request later. On a primary without usable data, all requests fail instead.
      */
     @Override
     public boolean cutOff(Call original) throws HostException {
         Duration limit = original.left();
-        boolean hung =
-                side.reported.filter(now -> now.isPrimary() && now.isEqual()).isPresent() && staysHung(limit);
+        boolean hung = side.reported
+                        .filter(now -> now.isPrimary() && (now.isEqual() || now.frozen()))
+                        .isPresent()
+                && outlastsDriver(limit);
         Call call = Call.of(original.tag(), limit);
+        boolean waits = false;
         synchronized (side) {
             Optional<DrbdStatus> now = side.status(volume, call).filter(DrbdStatus::isPrimary);
             if (now.isEmpty()) {
                 return false;
             }
             if (now.get().isEqual() && hung) {
+                LOG.warn("Detaching the hung disk of volume {} by force", volume.name());
                 side.detached.set();
                 side.admin(volume, call, "detach", "--force");
             } else if (!now.get().isConsistent() && !now.get().isConnected()) {
                 side.hold.thaw(volume, now.get(), call);
+            } else {
+                waits = hung;
             }
+        }
+        while (waits && isHung(Call.within(limit))) {
+            RunFiles.pause(Duration.ofSeconds(1));
         }
         // Return false even after a detach, because the processes that use the volume must still be stopped.
         return false;
     }
 
-    /**
-     * Waits for a hung disk. Returns false once the disk responds, and true if it is still hung after its driver's
-     * recovery time.
-     */
-    private boolean staysHung(Duration probeLimit) throws HostException {
+    /** Returns false once the disk responds, and true if it is still hung after its driver's recovery time. */
+    private boolean outlastsDriver(Duration probeLimit) throws HostException {
         if (!isHung(Call.within(probeLimit))) {
             return false;
         }
         Optional<Path> disk = backing.map(DiskProbe::path).flatMap(BlockStat::directory);
         Duration recovery = disk.isPresent() ? DriverRecovery.of(disk.get()) : DriverRecovery.UNKNOWN;
         LOG.warn(
-                "The disk of volume {} will be detached by force once it has stalled for {} s",
+                "The release of volume {} waits for its hung disk, whose driver may take {} s to recover it",
                 volume.name(),
                 recovery.toSeconds());
         do {

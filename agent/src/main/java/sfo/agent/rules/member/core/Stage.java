@@ -8,6 +8,9 @@ public interface Stage {
     /** The operation waits for its saga to end. */
     record Running() implements Stage {}
 
+    /** The owner renews no lease, so that it stops serving without releasing its resources. */
+    interface Isolated extends Stage {}
+
     /**
      * A standby has forwarded the request, and waits for the active appliance's answer.
      *

@@ -1,4 +1,7 @@
 package sfo.agent.rules.member.handover;
+import sfo.agent.rules.group.LeaseRules;
+import sfo.agent.rules.health.CessionRules;
+import sfo.agent.rules.member.lease.LeaseMachine;
 
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +36,8 @@ public final class Cession {
     private final CurrentOperation operation;
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
-    private final HealthMachine health;
+    private final LeaseMachine lease;
+private final HealthMachine health;
     private final Claims claims;
     private final ElectionMachine election;
     private final Sagas sagas;
@@ -41,8 +45,7 @@ public final class Cession {
     public Cession(
             DecisionContext context,
             LivenessMachine liveness,
-            LocalReplicas replicas,
-            HealthMachine health,
+            LocalReplicas replicas, LeaseMachine lease, HealthMachine health,
             Claims claims,
             ElectionMachine election,
             Sagas sagas) {
@@ -50,7 +53,8 @@ public final class Cession {
         this.operation = context.operation();
         this.liveness = liveness;
         this.replicas = replicas;
-        this.health = health;
+        this.lease = lease;
+this.health = health;
         this.claims = claims;
         this.election = election;
         this.sagas = sagas;
@@ -62,6 +66,16 @@ public final class Cession {
                 && !health.failedVolumes().isEmpty();
     }
 
+    /** Whether the lease must stop this appliance, because its release would wait for a hung disk. */
+    public boolean needsIsolation() {
+        return context.isActive()
+                && lease.isBound()
+                && LeaseRules.binds(context.definition())
+                && context.journal().replicas().enforced()
+                && !context.journal().replicas().isOutdated()
+                && CessionRules.blocksRelease(context.definition(), health.faults());
+    }
+
     public void begin(String to, boolean dryRun) {
         List<Reason> reasons = health.objections(to);
         if (!reasons.isEmpty()) {
@@ -71,6 +85,10 @@ public final class Cession {
             operation.finish(Answer.done(
                     "the storage of " + context.self() + " has failed: it would release group " + context.group()
                             + ", and " + to + " would serve it with every acknowledged write, without a replica"));
+        } else if (needsIsolation()) {
+            context.raise(new Signal.HandingOver());
+            operation.enterAndWait(new CessionState.Isolating(to));
+            operation.showRunning("lease", "Wait for the lease of " + context.self() + " to expire", "");
         } else if (context.isActive()) {
             context.raise(new Signal.HandingOver());
             operation.showRunning("release", "Release the group on " + context.self(), "");
@@ -102,8 +120,44 @@ public final class Cession {
     }
 
     public void poll() {
+        operation.stage(CessionState.Isolating.class).ifPresent(state -> pollIsolating(state.to()));
         operation.stage(CessionState.Confirming.class).ifPresent(state -> pollConfirming(state.to()));
         operation.stage(CessionState.Ceded.class).ifPresent(state -> pollCeded(state.to()));
+    }
+
+    /**
+     * Cedes the claim once no client can reach this appliance. Its volumes are still primary, so only the replica vote
+     * shows that the standby has every write. If the attempt ends otherwise, the lease is renewed again.
+     */
+    private void pollIsolating(String to) {
+        List<Reason> objections = health.objections(to);
+        boolean stopped = lease.isIsolated() && operation.hasWaited(lease.expiryWait());
+        if (!context.isActive()) {
+            operation.finish(Answer.of(
+                    ExitCode.BUSY, context.claimedBy() + "; for details, run: sfo status " + context.group()));
+        } else if (stopped && objections.isEmpty() && context.journal().replicas().names(to) && isConfirmed()) {
+            operation.showEnded("lease", "The lease has expired", true, operation.elapsedMillis(), "");
+            cede(to);
+            sagas.release();
+        } else if (!context.journal().replicas().names(to)
+                || operation.hasWaited(lease.expiryWait().plus(CONFIRMATION_TIMEOUT))) {
+            operation.finish(Answer.refused(
+                    "cannot hand " + context.group() + " over to " + to + ": the voters do not confirm that it can take over. "
+                            + context.self() + " keeps the group. For details, run: sfo status " + context.group(),
+                    objections));
+        }
+    }
+
+    private boolean isConfirmed() {
+        return context.journal().conflict().isEmpty()
+                && !context.journal().abstains()
+                && election.confirmations(context.claim()) > 0;
+    }
+
+    private void cede(String to) {
+        claims.cede(to);
+        operation.enterAndWait(new CessionState.Ceded(to));
+        operation.showRunning("start", "Start the group on " + to, "");
     }
 
     private void pollConfirming(String to) {
@@ -111,17 +165,11 @@ public final class Cession {
         // Wait until no volume is primary. A mirror state from before the release says nothing about the last writes.
         boolean released = replicas.replicated().noneMatch(state -> state.role() == Role.PRIMARY);
         List<Reason> missing = standby.flatMap(health::missingWrites).stream().toList();
-        boolean confirmed = context.journal().conflict().isEmpty()
-                && !context.journal().abstains()
-                && election.confirmations(context.claim()) > 0;
+        
         if (!context.ownsClaim()) {
             operation.finish(Answer.of(
                     ExitCode.BUSY, context.claimedBy() + "; for details, run: sfo status " + context.group()));
-        } else if (released && standby.isPresent() && missing.isEmpty() && confirmed) {
-            claims.cede(to);
-            operation.enterAndWait(new CessionState.Ceded(to));
-            operation.showRunning("start", "Start the group on " + to, "");
-        } else if (operation.hasWaited(CONFIRMATION_TIMEOUT)) {
+        } else if (released && standby.isPresent() && missing.isEmpty() && isConfirmed()) { cede(to); } else if (operation.hasWaited(CONFIRMATION_TIMEOUT)) {
             operation.finish(new Answer(
                     ExitCode.NEEDS_ATTENTION,
                     context.self() + " has released group " + context.group() + ", but "

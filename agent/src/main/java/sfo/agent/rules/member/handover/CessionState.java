@@ -7,6 +7,9 @@ public sealed interface CessionState extends Stage {
     /** The saga releases the resources. */
     record Releasing(String to) implements CessionState {}
 
+    /** The resources cannot be released, so the lease must expire instead. */
+    record Isolating(String to) implements CessionState, Stage.Isolated {}
+
     /**
      * Nothing is served. The volumes must show that the standby has every write, and a majority must confirm the claim.
      */

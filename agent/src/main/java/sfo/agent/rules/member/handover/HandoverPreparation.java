@@ -88,7 +88,7 @@ public final class HandoverPreparation {
     public void move(String to) {
         if (to.equals(context.self())) {
             operation.refuse("there is nothing to move: " + to + " is already serving group " + context.group());
-        } else if (cession.isNeeded() && !context.isActive()) {
+        } else if (cession.isNeeded() && (!context.isActive() || cession.needsIsolation())) {
             cession.begin(to, move().orElseThrow().request().dryRun());
         } else if (context.definition().former().isPresent()) {
             refuse(

@@ -1,4 +1,5 @@
 package sfo.agent.rules.member.lease;
+import sfo.agent.rules.member.core.Stage;
 
 import java.time.Duration;
 import java.util.Comparator;
@@ -77,7 +78,7 @@ public final class LeaseMachine {
     }
 
     private void renew(boolean alone) {
-        if (context.journal().conflict().isPresent() || isStillReleasing()) {
+        if (context.journal().conflict().isPresent() || isStillReleasing() || context.operation().isIn(Stage.Isolated.class)) {
             return;
         }
         OptionalLong confirmedAt = confirmedAt();

@@ -1,4 +1,7 @@
 package sfo.agent.rules.member.escalation;
+import sfo.agent.rules.definition.ManagedDrbdRules;
+import sfo.protocol.model.ManagedDrbd;
+import sfo.protocol.model.Volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static sfo.agent.rules.member.Voting.A1;
@@ -133,6 +136,61 @@ class EscalationTest {
         a.on(mirror(Role.IDLE, Sync.SOLO, false));
         exchange();
         assertThat(a.state.claim()).isEqualTo(A1);
+    }
+
+    /** Appliance a serves a DRBD volume under the lease and the replica vote, and its disk has hung for long enough. */
+    private void hangDrbdDisk() {
+        Volume drbd = ManagedDrbdRules.plan(
+                "files",
+                MANUAL.volumes().get(0).on(Map.of("a", "/dev/sdb", "b", "/dev/sdb")),
+                0,
+                "1",
+                List.of(),
+                List.of(new ManagedDrbd.Survey("10.0.0.1", 1L << 40, List.of(), List.of())));
+        start(MANUAL.withVolumes(List.of(drbd)).withAutoFailover(Optional.of(AutoFailover.on(NOON))));
+        a.on(held(Role.PRIMARY));
+        b.on(held(Role.SECONDARY));
+        Fault hung = Kind.DISK.hangs(drbd.name(), "hung");
+        find(a, hung);
+        pass(Ladder.HANG_GRACE.toSeconds());
+        find(a, hung);
+    }
+
+    private static Input held(Role role) {
+        Input.Mirrors plain = (Input.Mirrors) mirror(role, Sync.REPLICATING, false);
+        return new Input.Mirrors(List.of(plain.states().get(0).withHold(MirrorState.Hold.ON)));
+    }
+
+    private void pass(long seconds) {
+        for (long second = 0; second < seconds; second++) {
+            List.of(a, b, w).forEach(member -> member.millis += 1_000);
+            exchange();
+        }
+    }
+
+    @Test
+    void cedesFromAHungDrbdDiskOnceTheLeaseHasExpired() {
+        hangDrbdDisk();
+        pass(6);
+        assertThat(a.state.claim()).isEqualTo(A1);
+        assertThat(a.state.openOperation()).isEmpty();
+        assertThat(a.memory.lease().isExpired(a.millis * 1_000_000)).isTrue();
+
+        pass(1);
+        assertThat(a.state.claim().appliance()).isEqualTo("b");
+        assertThat(a.state.replicas().current()).isEqualTo("b");
+        assertThat(w.tick().beat("b").abstains()).as("w confirms b at once").isFalse();
+    }
+
+    @Test
+    void renewsTheLeaseAgainIfTheReplicaIsOutdatedDuringTheIsolation() {
+        hangDrbdDisk();
+        pass(6);
+        a.on(mirror(Role.PRIMARY, Sync.SOLO, false));
+        pass(2);
+
+        assertThat(a.state.claim()).isEqualTo(A1);
+        assertThat(a.memory.lease().isExpired(a.millis * 1_000_000)).isFalse();
     }
 
     @Test
