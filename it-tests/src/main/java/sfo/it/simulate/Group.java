@@ -33,6 +33,7 @@ final class Group {
     final int number;
     final Mirror mirror;
     final GrantedVotes votes = new GrantedVotes();
+final AcknowledgedChanges changes = new AcknowledgedChanges();
     private final GroupDefinition initial;
     /** The newest definition in any journal, or the initial one if none is stored. */
     private GroupDefinition definition;
@@ -343,7 +344,8 @@ final class Group {
                                 participant == on(anyMember().claim().appliance()))) {
             world.log("-- the checks" + label() + " apply again");
             excuse = "";
-            acceptLossAt(on(anyMember().claim().appliance()));
+changes.forget();
+acceptLossAt(on(anyMember().claim().appliance()));
         }
     }
 
@@ -379,6 +381,9 @@ final class Group {
     void opened(Participant participant, boolean lossAccepted) {
         if (!lossAccepted && excuse.isEmpty()) {
             checkClaimIsCurrent(participant);
+        }
+        if (excuse.isEmpty()) {
+            changes.check(participant.name, participant.definition().orElseThrow());
         }
         if (!hasVolume()) {
             return;
@@ -463,6 +468,9 @@ final class Group {
                                     .toList());
         }
         Participant active = on(claim.appliance());
+        if (excuse.isEmpty()) {
+            changes.check(active.name, active.definition().orElseThrow());
+        }
         boolean agrees = active.abstains()
                 || active.host.serves(
                         active.definition().orElseThrow().interfaces().get(0));

@@ -1,4 +1,6 @@
 package sfo.it.simulate;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.control.Answer;
 import sfo.agent.rules.member.handover.CessionState;
 
 import java.time.Duration;
@@ -711,6 +713,21 @@ enum Mutation {
     CHECK_WITHOUT_THE_VOTERS(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.checkingWithoutTheVoters()),
     /** Moves a group although too few voters respond to renew the receiver's lease. */
     MOVE_WITHOUT_A_MAJORITY(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.handingOverWithoutAMajority()),
+    /** Reports a change as done, without a warning, although a member has not stored it. */
+    PROMISE_AN_UNREPLICATED_CHANGE(World.FIRST_WITH_MOVES, new Rules() {
+        @Override
+        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+            Decision d = super.member(me, state, memory, now, input);
+            List<MemberEffect> effects = d.effects().stream()
+                    .map(effect -> effect instanceof MemberEffect.Reply reply
+                                    && ReasonCode.CHANGE_NOT_REPLICATED.isIn(reply.answer().reasons())
+                            ? new MemberEffect.Reply(reply.requestId(), Answer.done(reply.answer().text()))
+                            : effect)
+                    .toList();
+            return new Decision(d.memory(), d.events(), effects);
+        }
+    }),
+
     /** Cedes a group to a standby that lacks writes. */
     CEDE_WITHOUT_PROOF(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.cedingWithoutProof()),
     /** Cedes a group from a hung disk while the lease still lets clients in. */
@@ -823,8 +840,7 @@ enum Mutation {
                 s.skipped(),
                 stop,
                 replicas,
-                settled,
-                s.destroyed());
+                settled, s.unreplicated(), s.overruled(), s.destroyed());
     }
 
     private static Memory withActiveHeardAt(Memory m, Map<String, Long> heard) {

@@ -342,6 +342,7 @@ final class Participant {
         stored = GroupState.EMPTY;
         failedUnder = Optional.empty();
         sagaLogs.clear();
+group.changes.forget();
         group.changed();
     }
 
@@ -489,8 +490,10 @@ final class Participant {
 
     private void reachDisk(List<GroupEvent> events) {
         for (GroupEvent event : events) {
+            Optional<GroupDefinition> before = stored.definition();
             stored = stored.apply(event);
-            if (event instanceof GroupEvent.Defined) {
+            if (event instanceof GroupEvent.Defined e) {
+                group.changes.onStored(before, e.definition());
                 group.changed();
             }
         }
@@ -823,6 +826,9 @@ final class Participant {
     private void replied(String id, Answer answer) {
         OperatorRequest request = requests.remove(id);
         Optional.ofNullable(awaited.remove(id)).ifPresent(reply -> reply.complete(answer));
+        if (request != null && AcknowledgedChanges.promises(request, answer)) {
+            group.changes.onPromised(state.definition().orElseThrow());
+        }
         if (world.automatic
                 && request == null
                 && answer.text().startsWith("the operation failed and was rolled back")) {

@@ -35,6 +35,8 @@ import sfo.protocol.model.ReplicaRecord;
     @JsonSubTypes.Type(value = GroupEvent.Skipped.class, name = "resources-skipped"),
     @JsonSubTypes.Type(value = GroupEvent.AutoFailoverStopped.class, name = "auto-failover-stopped"),
     @JsonSubTypes.Type(value = GroupEvent.ReplicaRecorded.class, name = "replica-recorded"),
+    @JsonSubTypes.Type(value = GroupEvent.Unreplicated.class, name = "change-unreplicated"),
+    @JsonSubTypes.Type(value = GroupEvent.Overruled.class, name = "change-overruled"),
     @JsonSubTypes.Type(value = GroupEvent.Destroyed.class, name = "group-destroyed")
 })
 public sealed interface GroupEvent extends StoredEvent {
@@ -127,6 +129,20 @@ public sealed interface GroupEvent extends StoredEvent {
      * @param settled whether a majority has stored the record, or an operator has overridden the need for a majority
      */
     record ReplicaRecorded(long ordinal, ReplicaRecord replicas, boolean settled, Instant at) implements GroupEvent {}
+
+    /**
+     * Changes that were made here, and reported as done before every member had stored them. Replaces any earlier event.
+     *
+     * @param settings the paths of the changed parts of the definition, such as {@code shares[docs].readOnly}
+     * @param members the members that have not stored them yet; empty once there is nothing left to follow
+     */
+    record Unreplicated(long ordinal, List<String> settings, List<String> members, Instant at) implements GroupEvent {}
+
+    /**
+     * The unreplicated changes that another appliance's definition has replaced. Replaces any earlier list, and is empty
+     * once an operator has acknowledged them.
+     */
+    record Overruled(long ordinal, List<String> settings, Instant at) implements GroupEvent {}
 
     record Destroyed(long ordinal, Instant at) implements GroupEvent {}
 }

@@ -84,6 +84,16 @@ public enum ReasonCode {
             "For a planned switchover, use `sfo move`. Otherwise power it off, or use `--fence`",
             Weight.BLOCKS),
     ALREADY_HOLDS(Area.OWNERSHIP, "This appliance already serves the group", "No failover is needed", Weight.BLOCKS),
+    CHANGE_NOT_REPLICATED(
+            Area.OWNERSHIP,
+            "A change is in effect, but a member has not stored it. A failover to that member could lose it",
+            "Start that member's agent, which then fetches the change",
+            Weight.WARNS),
+    CHANGE_OVERRULED(
+            Area.OWNERSHIP,
+            "A change that was made on this appliance was lost, because another member took over without it",
+            "Repeat the change if it is still needed, then run `sfo resolve` on this appliance",
+            Weight.WARNS),
     DESTINATION_BUSY(
             Area.OWNERSHIP,
             "The destination of a move or failover is running an operation or still joining the cluster",

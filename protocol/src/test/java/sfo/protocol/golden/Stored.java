@@ -150,6 +150,8 @@ public final class Stored {
                 new GroupEvent.Compacted(70, 12),
                 new GroupEvent.MirrorWanted(9, "tank", false, AT),
                 new GroupEvent.Skipped(9, List.of("smb:docs"), AT),
+                new GroupEvent.Unreplicated(9, List.of("shares[docs].readOnly"), List.of("b"), AT),
+                new GroupEvent.Overruled(9, List.of("shares[docs].readOnly"), AT),
                 new GroupEvent.Destroyed(10, AT),
                 new SagaEvent.Opened(
                         1,

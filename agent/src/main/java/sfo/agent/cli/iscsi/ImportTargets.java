@@ -1,4 +1,5 @@
 package sfo.agent.cli.iscsi;
+import sfo.protocol.model.Reason;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -105,31 +106,30 @@ final class ImportTargets extends Subcommand {
         if (!session().confirmed("Import " + count + " into group " + group + "?", yes)) {
             return Session.unchanged();
         }
-        Answer answer = importAll(view, source).orElseGet(() -> Answer.done("Imported " + count + "."));
+        Answer answer = importAll(view, source, "Imported " + count + ".");
         return yes || json ? answer.with(view) : answer;
     }
 
-    /** Imports the targets and returns the failure, if any. */
-    private Optional<Answer> importAll(TargetImport.View view, TargetImporter source) {
+    /** Imports the targets until one fails. */
+    private Answer importAll(TargetImport.View view, TargetImporter source, String done) {
+        List<Reason> warnings = new ArrayList<>();
         boolean changed = false;
         for (TargetImport.Taken taken : view.targets()) {
             Answer answer = importOne(taken.target(), taken.target().chapUser().map(source::secret));
             if (answer.exit() != ExitCode.DONE) {
-                return Optional.of(
-                        !changed
-                                ? answer
-                                : new Answer(
-                                        ExitCode.NEEDS_ATTENTION,
-                                        "only the targets before "
-                                                + taken.target().name()
-                                                + " were imported. Fix the cause, then repeat the command.\n"
-                                                + answer.text(),
-                                        answer.reasons(),
-                                        Optional.empty()));
+                return !changed
+                        ? answer
+                        : new Answer(
+                                ExitCode.NEEDS_ATTENTION,
+                                "only the targets before " + taken.target().name()
+                                        + " were imported. Fix the cause, then repeat the command.\n" + answer.text(),
+                                answer.reasons(),
+                                Optional.empty());
             }
             changed = true;
+            warnings.addAll(answer.reasons());
         }
-        return Optional.empty();
+        return Answer.done(done).besides(warnings.stream().distinct().toList());
     }
 
     private Answer importOne(IscsiTarget target, Optional<String> secret) {

@@ -18,24 +18,37 @@ public final class JsonDiff {
 
     private JsonDiff() {}
 
+    private record Difference(String sign, String path, String detail) {}
+
     public static List<String> lines(JsonNode before, JsonNode after) {
-        List<String> lines = new ArrayList<>();
-        compare("", before, after, lines);
-        return lines;
+        return differences(before, after).stream()
+                .map(it -> it.sign + " " + it.path + ": " + it.detail)
+                .toList();
     }
 
-    private static void compare(String path, @Nullable JsonNode before, @Nullable JsonNode after, List<String> lines) {
+    /** The paths that differ, without their values. */
+    public static List<String> paths(JsonNode before, JsonNode after) {
+        return differences(before, after).stream().map(Difference::path).toList();
+    }
+
+    private static List<Difference> differences(JsonNode before, JsonNode after) {
+        List<Difference> found = new ArrayList<>();
+        compare("", before, after, found);
+        return found;
+    }
+
+    private static void compare(String path, @Nullable JsonNode before, @Nullable JsonNode after, List<Difference> lines) {
         if (Objects.equals(before, after)) {
             return;
         }
         if (before == null || after == null) {
-            lines.add((before == null ? "+ " : "- ") + path + ": " + shown(before == null ? after : before));
+            lines.add(new Difference(before == null ? "+" : "-", path, shown(before == null ? after : before)));
             return;
         }
         boolean objects = before.isObject() && after.isObject();
         boolean lists = before.isArray() && after.isArray();
         if (!objects && !lists) {
-            lines.add("  " + path + ": " + shown(before) + " -> " + shown(after));
+            lines.add(new Difference(" ", path, shown(before) + " -> " + shown(after)));
             return;
         }
         Map<String, JsonNode> left = objects ? fields(before) : elements(before);
@@ -48,7 +61,7 @@ public final class JsonDiff {
             compare(below, left.get(key), right.get(key), lines);
         }
         if (lines.size() == found) {
-            lines.add("  " + path + ": order changed");
+            lines.add(new Difference(" ", path, "order changed"));
         }
     }
 

@@ -38,6 +38,8 @@ import sfo.protocol.model.ReplicaRecord;
  * @param autoStop see {@link #autoStopped}
  * @param replicas the stored record of the replicas (ADR 0011)
  * @param replicasSettled whether a majority has stored that record or an equivalent one; used on the claim's owner
+ * @param unreplicated the changes made here that a member has not stored yet
+ * @param overruled the changes made here that were lost, until an operator acknowledges that
  * @param returnsTo the appliance that gets the claim back if the open operation fails
  * @param operations ids of all sagas, oldest first
  * @param permanentOperations how many of the oldest operations never expire
@@ -65,8 +67,7 @@ public record GroupState(
         List<String> skipped,
         Optional<GroupEvent.AutoFailoverStopped> autoStop,
         ReplicaRecord replicas,
-        boolean replicasSettled,
-        boolean destroyed) {
+        boolean replicasSettled, Optional<GroupEvent.Unreplicated> unreplicated, List<String> overruled, boolean destroyed) {
     /**
      * The prefix of the stored reason for a claim that was received in a handover. Do not change it: released journals
      * contain it.
@@ -98,9 +99,7 @@ public record GroupState(
             Set.of(),
             List.of(),
             Optional.empty(),
-            ReplicaRecord.NONE,
-            true,
-            false);
+            ReplicaRecord.NONE, true, Optional.empty(), List.of(), false);
 
     /**
      * Applies an event. After a gap in the ordinals this appliance abstains, because a lost event may have been a vote.
@@ -171,7 +170,13 @@ public record GroupState(
         } else if (event instanceof GroupEvent.ReplicaRecorded e) {
             next.replicas = e.replicas();
             next.replicasSettled = e.settled();
+        } else if (event instanceof GroupEvent.Unreplicated e) {
+            next.unreplicated = Optional.of(e).filter(any -> !e.members().isEmpty());
+        } else if (event instanceof GroupEvent.Overruled e) {
+            next.overruled = e.settings();
         } else if (event instanceof GroupEvent.Destroyed) {
+            next.unreplicated = Optional.empty();
+            next.overruled = List.of();
             next.replicas = ReplicaRecord.NONE;
             next.replicasSettled = true;
             next.serveNothing();
@@ -233,7 +238,9 @@ public record GroupState(
         private Optional<GroupEvent.AutoFailoverStopped> autoStop;
         private ReplicaRecord replicas;
         private boolean replicasSettled;
-        private boolean destroyed;
+        private Optional<GroupEvent.Unreplicated> unreplicated;
+private List<String> overruled;
+private boolean destroyed;
 
         Draft(GroupState from) {
             ordinal = from.ordinal;
@@ -259,7 +266,9 @@ public record GroupState(
             autoStop = from.autoStop;
             replicas = from.replicas;
             replicasSettled = from.replicasSettled;
-            destroyed = from.destroyed;
+            unreplicated = from.unreplicated;
+overruled = from.overruled;
+destroyed = from.destroyed;
         }
 
         void serveNothing() {
@@ -291,8 +300,7 @@ public record GroupState(
                     skipped,
                     autoStop,
                     replicas,
-                    replicasSettled,
-                    destroyed);
+                    replicasSettled, unreplicated, overruled, destroyed);
         }
     }
 

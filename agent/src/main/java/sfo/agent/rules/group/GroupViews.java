@@ -34,7 +34,7 @@ public final class GroupViews {
      * @param broken the problems with the served resources
      * @param waiting what this member is waiting for; empty if nothing
      * @param replicas the mirror states in the last heartbeat of each responding member
-     * @param notes why automatic failover would not run, or a failover would have to wait
+     * @param notes why automatic failover would not run, why a failover would have to wait, and overruled changes
      * @param health the last health report of this appliance and of each responding member
      * @param abstaining the voters that respond, but currently confirm no claim
      */

@@ -87,7 +87,7 @@ final class Heartbeats {
             m.lease.onReleased(from);
         }
         m.lease.renew();
-        m.change.onHeartbeat();
+        m.change.onHeartbeat(beat);
         m.replicas.stopAnnounced();
         m.stop.onHeartbeat(beat);
         m.standby.poll();

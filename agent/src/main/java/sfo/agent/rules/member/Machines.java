@@ -1,4 +1,5 @@
 package sfo.agent.rules.member;
+import sfo.agent.rules.member.change.ChangeReplication;
 
 import java.util.function.BiConsumer;
 import sfo.agent.rules.group.GroupState;
@@ -47,7 +48,8 @@ final class Machines {
     final ElectionMachine election;
     final Sagas sagas;
     final ResumeMachine resume;
-    final DefinitionReceiver definitions;
+    final ChangeReplication replication;
+final DefinitionReceiver definitions;
     final StandbyChange standby;
     final ChangeMachine change;
     final Cession cession;
@@ -77,9 +79,10 @@ final class Machines {
         election = new ElectionMachine(context, memory.election(), liveness, lease, claims);
         sagas = new Sagas(context, liveness);
         resume = new ResumeMachine(context, memory.resume(), replicas, vote, lease, health, claims, election, sagas);
-        definitions = new DefinitionReceiver(context, lease, claims, election, sagas);
-        standby = new StandbyChange(context, liveness, replicas);
-        change = new ChangeMachine(context, definedAt, liveness, vote, lease, claims, sagas, health, resume, standby);
+        replication = new ChangeReplication(context, liveness);
+definitions = new DefinitionReceiver(context, lease, claims, election, sagas, replication);
+        standby = new StandbyChange(context, liveness, replicas, replication);
+        change = new ChangeMachine(context, definedAt, liveness, vote, lease, claims, sagas, health, resume, standby, replication);
         cession = new Cession(context, liveness, replicas, lease, health, claims, election, sagas);
         preparation = new HandoverPreparation(context, liveness, replicas, health, sagas, standby, cession);
         giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, claims, election);

@@ -1,4 +1,5 @@
 package sfo.agent.rules.member;
+import sfo.agent.rules.member.change.ChangeReplication;
 
 import java.util.List;
 import java.util.Map;
@@ -44,9 +45,13 @@ public final class MemberStatus {
                 saga,
                 waitsFor(me, journal, memory, now.nanos()),
                 heartbeats.values().stream().collect(Collectors.toMap(Beat::from, Beat::mirrors)),
-                Stream.concat(
+                Stream.of(
                                 automaticFailover(me, journal, memory).stream(),
-                                new Machines(me, journal, memory, now, (m, signal) -> {}).extensions.warning().stream())
+                                new Machines(me, journal, memory, now, (m, signal) -> {}).extensions.warning().stream(),
+                                Stream.of(journal.overruled())
+                                        .filter(settings -> !settings.isEmpty())
+                                        .map(settings -> ChangeReplication.overruled(me.group(), me.self(), settings)))
+                        .flatMap(notes -> notes)
                         .toList(),
                 health(me, journal, memory, now),
                 heartbeats.values().stream()

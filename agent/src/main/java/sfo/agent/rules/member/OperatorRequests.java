@@ -92,7 +92,7 @@ final class OperatorRequests {
         } else if (planned.movesReplicas()) {
             m.standby.onRequest(appliance);
         } else {
-            new PlacementChange(m.context, planned).make();
+            new PlacementChange(m.context, planned, m.replication).make();
         }
     }
 

@@ -169,6 +169,11 @@ public final class OneMember {
         return on(new Input.SagaAdjusted(saga, stage.id(), result));
     }
 
+    /** The member reports that it has stored the current definition. */
+    public OneMember storedBy(String member) {
+        return hears(new GroupMessage.DefinitionKept(member, "files", state.version(), Optional.empty()));
+    }
+
     public OneMember ended(String saga, SagaState how) {
         return on(new Input.SagaEnded(saga, how));
     }

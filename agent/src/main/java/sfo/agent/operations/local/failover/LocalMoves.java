@@ -79,7 +79,7 @@ public final class LocalMoves implements MoveOperations {
                         by,
                         progress)
                 .thenCompose(answer -> answer.exit() == ExitCode.DONE
-                        ? redundancy(group, to, begun).thenApply(text -> Answer.done(answer.text() + ". " + text))
+                        ? redundancy(group, to, begun).thenApply(text -> Answer.done(answer.text() + ". " + text).besides(answer.reasons()))
                         : completedFuture(answer));
     }
 

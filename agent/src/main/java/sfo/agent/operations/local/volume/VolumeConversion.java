@@ -54,7 +54,7 @@ record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, 
                             ? passed()
                             : define(definition, volume.get(), planned, by)
                                     .thenCompose(defined -> defined.exit() == ExitCode.DONE
-                                            ? restart(known, planned, by, progress)
+                                            ? restart(known, planned, by, progress).thenApply(end -> end.besides(defined.reasons()))
                                             : completedFuture(defined)));
         });
     }

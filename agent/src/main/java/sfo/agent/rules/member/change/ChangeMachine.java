@@ -28,7 +28,8 @@ public final class ChangeMachine {
             .ignore(ChangeState.Adjusting.class)
             .on(ChangeState.Announcing.class, (machine, state) -> machine.standby.poll())
             .on(ChangeState.Switching.class, (machine, state) -> machine.standby.poll())
-            .complete();
+.on(ChangeState.Replicating.class, (machine, state) -> machine.replication.poll(state))
+.complete();
 
     private final DecisionContext context;
     private final CurrentOperation operation;
@@ -38,6 +39,7 @@ public final class ChangeMachine {
     private final QuorumChange quorum;
     private final OfflineChange offline;
     private final StandbyChange standby;
+private final ChangeReplication replication;
 
     /** @param definedAt when the definition was last stored, by the monotonic clock */
     public ChangeMachine(
@@ -50,14 +52,15 @@ public final class ChangeMachine {
             Sagas sagas,
             HealthMachine health,
             ResumeMachine resume,
-            StandbyChange standby) {
+            StandbyChange standby, ChangeReplication replication) {
+this.replication = replication;
         this.context = context;
         this.operation = context.operation();
         this.lifecycle = new GroupLifecycle(context, claims, sagas);
-        this.resources = new ResourceChange(context, sagas, health);
+        this.resources = new ResourceChange(context, sagas, health, replication);
         this.addresses = new AddressChange(context, resources);
         this.quorum = new QuorumChange(context, definedAt, liveness, vote, lease, resources);
-        this.offline = new OfflineChange(context, liveness, resume);
+        this.offline = new OfflineChange(context, liveness, resume, replication);
         this.standby = standby;
     }
 
@@ -102,11 +105,14 @@ public final class ChangeMachine {
         operation.stage(ChangeState.class).ifPresent(state -> POLL.accept(this, state));
     }
 
-    public void onHeartbeat() {
+    public void onHeartbeat(GroupMessage.Beat beat) {
+replication.onHeartbeat(beat);
+operation.stage(ChangeState.Replicating.class).filter(any -> !context.ownsClaim()).ifPresent(replication::poll);
         quorum.complete();
     }
 
     public void onStored(GroupMessage.DefinitionKept answer) {
+replication.onStored(answer);
         operation.stage(ChangeState.Offering.class).ifPresent(state -> lifecycle.onStored(state, answer));
         operation.stage(ChangeState.Distributing.class).ifPresent(state -> addresses.onStored(state, answer));
     }

@@ -1,4 +1,5 @@
 package sfo.agent.rules.member.change;
+import sfo.protocol.control.Answer;
 
 import java.util.List;
 import java.util.Optional;
@@ -36,4 +37,11 @@ public sealed interface ChangeState extends Stage {
 
     /** Waiting for a majority to store the change of standby, and then for the mirrors on {@code links} to end. */
     record Switching(String standby, List<String> links) implements ChangeState {}
+
+    /**
+     * The change is stored here, and its answer waits for the other members to store it.
+     *
+     * @param version the version that contains the change
+     */
+    record Replicating(GroupDefinition before, long version, List<String> missing, Answer answer) implements ChangeState {}
 }

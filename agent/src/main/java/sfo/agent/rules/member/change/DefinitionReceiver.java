@@ -21,9 +21,11 @@ public final class DefinitionReceiver {
     private final Claims claims;
     private final ElectionMachine election;
     private final Sagas sagas;
+private final ChangeReplication replication;
 
     public DefinitionReceiver(
-            DecisionContext context, LeaseMachine lease, Claims claims, ElectionMachine election, Sagas sagas) {
+            DecisionContext context, LeaseMachine lease, Claims claims, ElectionMachine election, Sagas sagas, ChangeReplication replication) {
+this.replication = replication;
         this.context = context;
         this.lease = lease;
         this.claims = claims;
@@ -64,7 +66,23 @@ public final class DefinitionReceiver {
         if (!voter && !context.ownsClaim() && context.journal().servingSaga().isPresent()) {
             sagas.release(); // Release now, because a former voter gets no more heartbeats to trigger that.
         }
-        answer(message, context.journal().version(), notAVoter(definition));
+        answer(message, context.journal().version(), notAVoter(definition).or(() -> collision(message)));
+    }
+
+    /** Refuses a definition that has the stored version's number, but other contents. */
+    private Optional<String> collision(GroupMessage.Definition message) {
+        if (message.definition().version() != context.journal().version()
+                || message.definition().equals(context.definition())) {
+            return Optional.empty();
+        }
+        String why = "version " + context.journal().version() + " of the definition differs between " + context.self()
+                + " and " + message.from() + " in " + differences(message);
+        context.warn("group " + context.group() + ": " + why);
+        return Optional.of(why);
+    }
+
+    private String differences(GroupMessage.Definition other) {
+        return String.join(", ", ChangeReplication.differences(context.definition(), other.definition()));
     }
 
     /**
@@ -74,6 +92,8 @@ public final class DefinitionReceiver {
     private void overrule(GroupMessage.Definition other) {
         boolean older = other.definition().generation() <= context.claim().generation();
         if (older && context.operation().isEmpty() && !context.journal().abstains()) {
+            context.warn("group " + context.group() + ": overruling the definition of " + other.from()
+                    + ", which differs from the one served here in [" + differences(other) + "]");
             context.define(context.definition().above(other.definition().version()));
             context.sendDefinition(other.from());
         }
@@ -118,7 +138,8 @@ public final class DefinitionReceiver {
         if (!context.exists()) {
             lease.onBecameVoter();
         }
-        context.storeDefinition(definition);
+        replication.onReplacing(definition);
+context.storeDefinition(definition);
     }
 
     private void answer(GroupMessage.Definition message, long version, Optional<String> refusal) {

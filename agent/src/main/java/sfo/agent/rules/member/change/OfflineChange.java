@@ -22,8 +22,10 @@ final class OfflineChange {
     private final DecisionContext context;
     private final LivenessMachine liveness;
     private final ResumeMachine resume;
+private final ChangeReplication replication;
 
-    OfflineChange(DecisionContext context, LivenessMachine liveness, ResumeMachine resume) {
+    OfflineChange(DecisionContext context, LivenessMachine liveness, ResumeMachine resume, ChangeReplication replication) {
+this.replication = replication;
         this.context = context;
         this.liveness = liveness;
         this.resume = resume;
@@ -58,10 +60,10 @@ final class OfflineChange {
             context.operation().finish(Answers.wrongAppliance(context, "change"));
             return;
         }
-        context.storeDefinition(numbered);
+        GroupDefinition before = context.definition();
+context.storeDefinition(numbered);
         resume.retryNow();
-        context.operation()
-                .finish(Answer.done(
+        replication.finish(before, Answer.done(
                         "The change is saved. It takes effect when group " + context.group() + " is served again."));
     }
 }

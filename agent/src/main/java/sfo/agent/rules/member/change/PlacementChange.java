@@ -12,13 +12,15 @@ import sfo.protocol.model.Reason;
 
 /**
  * Changes a group's home or its maintenance list, on the active appliance. Neither affects the voters or the served
- * resources, so the change is one journal event and needs no other member.
+ * resources, so the change is one journal event.
  */
 public final class PlacementChange {
     private final DecisionContext context;
     private final OperatorRequest.Planned planned;
+private final ChangeReplication replication;
 
-    public PlacementChange(DecisionContext context, OperatorRequest.Planned planned) {
+    public PlacementChange(DecisionContext context, OperatorRequest.Planned planned, ChangeReplication replication) {
+this.replication = replication;
         this.context = context;
         this.planned = planned;
     }
@@ -43,7 +45,7 @@ public final class PlacementChange {
         if (!planned.request().appliance().equals(self)) {
             refuse("the active appliance is now " + self, List.of());
         } else if (group.home().equals(self)) {
-            done(self + " is already the home of group " + group.name());
+            unchanged(self + " is already the home of group " + group.name());
         } else if (!barred.isEmpty()) {
             refuse("an appliance in maintenance cannot become the home", barred);
         } else {
@@ -57,7 +59,7 @@ public final class PlacementChange {
         String member = planned.request().appliance();
         String state = (on ? "in" : "out of") + " maintenance in group " + group.name();
         if (group.maintenance().contains(member) == on) {
-            done(member + " is already " + state);
+            unchanged(member + " is already " + state);
         } else {
             store(group.withMaintenance(member, on), member, state);
         }
@@ -65,21 +67,23 @@ public final class PlacementChange {
 
     private void store(GroupDefinition changed, String subject, String state) {
         if (planned.request().dryRun()) {
-            done(subject + " would be " + state + ". No changes were made.");
+            context.operation().finish(Answer.done(subject + " would be " + state + ". No changes were made."));
             return;
         }
         String text = subject + " is now " + state;
-        context.define(changed);
-        // Send the definition before the answer, so that the member where the command was typed shows the change at
-        // once.
-        context.otherVoters().forEach(context::sendDefinition);
+        GroupDefinition before = context.definition();
+context.define(changed);
         Operator by = planned.by();
         context.warn(text + ", by " + by.user() + (by.reason().isEmpty() ? "" : ": " + by.reason()));
-        done(text);
-    }
+        replication.finish(before, Answer.done(text)); }
 
-    private void done(String text) {
-        context.operation().finish(Answer.done(text));
+    /** A repeated command repeats the warning about a change that a member still lacks. */
+    private void unchanged(String text) {
+        if (context.journal().unreplicated().isPresent() && !planned.request().dryRun()) {
+            replication.finish(context.definition(), Answer.done(text));
+        } else {
+            context.operation().finish(Answer.done(text));
+        }
     }
 
     private void refuse(String why, List<Reason> reasons) {

@@ -30,8 +30,10 @@ final class ResourceChange {
     private final CurrentOperation operation;
     private final Sagas sagas;
     private final HealthMachine health;
+private final ChangeReplication replication;
 
-    ResourceChange(DecisionContext context, Sagas sagas, HealthMachine health) {
+    ResourceChange(DecisionContext context, Sagas sagas, HealthMachine health, ChangeReplication replication) {
+this.replication = replication;
         this.context = context;
         this.operation = context.operation();
         this.sagas = sagas;
@@ -57,11 +59,16 @@ final class ResourceChange {
         } else if (result.applied()) {
             boolean votersAgreed = context.definition().former().isPresent()
                     || context.definition().agreed().equals(state.target().agreed());
-            context.define(state.target());
+            GroupDefinition before = context.definition();
+context.define(state.target());
             request.override()
                     .filter(why -> !votersAgreed)
                     .ifPresent(why -> context.store((n, at) -> new GroupEvent.Overridden(n, why, at)));
-            operation.finish(Answer.done(request.done()));
+            if (operation.get().requestId().isEmpty()) {
+                operation.clear(); // The agent has completed a change by itself, and nobody waits for an answer.
+            } else {
+                replication.finish(before, Answer.done(request.done()));
+            }
         } else if (result.rollbackFailed() && restartsInterface(state)) {
             // The inspection restores the interface, and reconcile() then corrects the definition.
             health.inspectSoon();

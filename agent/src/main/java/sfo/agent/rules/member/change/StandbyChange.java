@@ -42,8 +42,10 @@ public final class StandbyChange {
     private final CurrentOperation operation;
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
+private final ChangeReplication replication;
 
-    public StandbyChange(DecisionContext context, LivenessMachine liveness, LocalReplicas replicas) {
+    public StandbyChange(DecisionContext context, LivenessMachine liveness, LocalReplicas replicas, ChangeReplication replication) {
+this.replication = replication;
         this.context = context;
         this.operation = context.operation();
         this.liveness = liveness;
@@ -149,7 +151,7 @@ public final class StandbyChange {
         if (overwrites()) {
             context.emit(new MemberEffect.AcceptLoss(true));
         }
-        operation.finish(Answer.done(to + " is the standby of group " + context.group()));
+        replication.finish(context.definition().withReplicas(List.of()), Answer.done(to + " is the standby of group " + context.group()));
     }
 
     private boolean overwrites() {

@@ -1,0 +1,52 @@
+package sfo.it.simulate;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.ReasonCode;
+
+/** Checks that an acknowledged change of the definition survives, unless its command said that it might not. */
+final class AcknowledgedChanges {
+    /** The definition that each one replaced in the journal of the appliance that made it. */
+    private final Map<GroupDefinition, Optional<GroupDefinition>> parents = new HashMap<>();
+
+    private final Set<GroupDefinition> promised = new HashSet<>();
+
+    void onStored(Optional<GroupDefinition> before, GroupDefinition stored) {
+        parents.putIfAbsent(stored, before);
+    }
+
+    /** Whether the request asks for a change, and the answer promises that it will last. */
+    static boolean promises(OperatorRequest request, Answer answer) {
+        return request instanceof OperatorRequest.Change
+                && answer.exit() == ExitCode.DONE
+                && !ReasonCode.CHANGE_NOT_REPLICATED.isIn(answer.reasons());
+    }
+
+    void onPromised(GroupDefinition definition) {
+        promised.add(definition);
+    }
+
+    /** A journal was lost, or an operator's decision has suspended the checks. */
+    void forget() {
+        promised.clear();
+    }
+
+    void check(String active, GroupDefinition served) {
+        Set<GroupDefinition> lost = new HashSet<>(promised);
+        for (Optional<GroupDefinition> each = Optional.of(served);
+                each.isPresent() && !lost.isEmpty();
+                each = parents.getOrDefault(each.get(), Optional.empty())) {
+            lost.remove(each.get());
+        }
+        if (!lost.isEmpty()) {
+            throw new World.Violation("change", active + " serves without " + lost.size() + " acknowledged changes");
+        }
+    }
+}
