@@ -1,4 +1,5 @@
 package sfo.agent.group;
+import sfo.agent.rules.member.replication.BackingAuthority;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -313,7 +314,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                         new sfo.protocol.peer.Hello.GroupClaim(me.group(), state.version(), state.claim(), serves),
                         state.openOperation().isPresent());
         tellHolding(state);
-        mirrorKeeper.tell(new Mirrors.Assigned(me.group(), Assignment.of(state, me, stop.what()), mirrorStates));
+        mirrorKeeper.tell(new Mirrors.Assigned(me.group(), Assignment.of(state, me, stop.what()), BackingAuthority.of(state, me.self()), mirrorStates));
     }
 
     private void tellHolding(GroupState state) {

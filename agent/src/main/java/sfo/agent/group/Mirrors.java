@@ -1,4 +1,5 @@
 package sfo.agent.group;
+import sfo.agent.rules.member.replication.BackingAuthority;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -52,7 +53,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
      *
      * @param states receives the local mirror states whenever they change
      */
-    record Assigned(String group, Optional<Assignment> assignment, ActorRef<List<MirrorState>> states)
+    record Assigned(String group, Optional<Assignment> assignment, BackingAuthority authority, ActorRef<List<MirrorState>> states)
             implements Command {}
 
     public record PeerSays(MirrorMessage message) implements Command {}
@@ -74,8 +75,9 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     private final TimerScheduler<Command> timers;
     private final Map<String, ReplicationMemory> groups = new HashMap<>();
     private final Map<String, ActorRef<List<MirrorState>>> members = new HashMap<>();
+    private final Map<String, BackingAuthority> authorities = new HashMap<>();
 
-    static Behavior<Command> create(GroupEnvironment around) {
+static Behavior<Command> create(GroupEnvironment around) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new Mirrors(context, timers, around)));
     }
 
@@ -115,6 +117,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     private Behavior<Command> onAssigned(Assigned assigned) {
         growth.tell(new GrowthFinisher.GroupChanged(assigned.group(), assigned.assignment()));
         members.put(assigned.group(), assigned.states());
+authorities.put(assigned.group(), assigned.authority());
         return decide(assigned.group(), new MirrorInput.Assigned(assigned.assignment()));
     }
 
@@ -130,7 +133,12 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     }
 
     private Behavior<Command> onMessage(MirrorMessage message) {
-        if (message instanceof MirrorMessage.Begun begun) {
+        Optional<String> refusal = message instanceof MirrorMessage.BackingRequest request
+                ? authorities.getOrDefault(message.group(), BackingAuthority.UNKNOWN).refusal(request)
+                : Optional.empty();
+        if (refusal.isPresent()) {
+            refuse((MirrorMessage.BackingRequest) message, refusal.get());
+        } else if (message instanceof MirrorMessage.Begun begun) {
             tasks.onBegun(begun);
         } else if (message instanceof MirrorMessage.AskSums request) {
             tasks.answerSums(request);
@@ -144,6 +152,15 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
             return decide(message.group(), new MirrorInput.Received(message));
         }
         return this;
+    }
+
+    private void refuse(MirrorMessage.BackingRequest request, String why) {
+        String volume = request.volume().name();
+        LOG.warn("{} keeps its replica of {}/{} unchanged: {}", around.self(), request.group(), volume, why);
+        if (!(request instanceof MirrorMessage.DestroyReplica)) {
+            around.peers()
+                    .tell(request.from(), new MirrorMessage.ReplicaCreated(around.self(), request.group(), volume, Optional.of(why)));
+        }
     }
 
     private void provision(MirrorMessage request, Volume volume) {

@@ -44,15 +44,31 @@ public sealed interface MirrorMessage extends PeerMessage {
      */
     record WentSolo(String from, String group, Volume volume, Claim claim, String link) implements MirrorMessage {}
 
+    /** A request that can create, overwrite or destroy a replica's backing. */
+    interface BackingRequest {
+        String from();
+
+String group();
+
+Volume volume();
+
+        /** The sender's claim. Releases up to 0.3.0 send none. */
+        Optional<Claim> claim();
+    }
+
     /** Asks the receiver to create a replica's backing. */
     record CreateReplica(
             String from,
             String group,
             Volume volume,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd.Secret> secret)
-            implements MirrorMessage {
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd.Secret> secret, @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> claim) implements MirrorMessage, BackingRequest {
         public CreateReplica {
             secret = Objects.requireNonNullElse(secret, Optional.empty());
+            claim = Objects.requireNonNullElse(claim, Optional.empty());
+        }
+
+        public CreateReplica(String from, String group, Volume volume, Optional<ManagedDrbd.Secret> secret) {
+            this(from, group, volume, secret, Optional.empty());
         }
 
         public CreateReplica(String from, String group, Volume volume) {
@@ -64,7 +80,15 @@ public sealed interface MirrorMessage extends PeerMessage {
      * Asks the receiver to check or change a replica's backing, before or after the replica is created.
      * {@link ReplicaCreated} is the answer.
      */
-    record PrepareReplica(String from, String group, Volume volume, Action action) implements MirrorMessage {
+    record PrepareReplica(String from, String group, Volume volume, Action action, @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> claim) implements MirrorMessage, BackingRequest {
+        public PrepareReplica {
+            claim = Objects.requireNonNullElse(claim, Optional.empty());
+        }
+
+        public PrepareReplica(String from, String group, Volume volume, Action action) {
+            this(from, group, volume, action, Optional.empty());
+        }
+
         public enum Action {
             /** Verify that the backing is unused and empty. */
             CHECK,
@@ -125,5 +149,13 @@ public sealed interface MirrorMessage extends PeerMessage {
     record ReplicaResized(String from, String group, String id, Optional<Target> target, Optional<String> refused)
             implements MirrorMessage {}
 
-    record DestroyReplica(String from, String group, Volume volume) implements MirrorMessage {}
+    record DestroyReplica(String from, String group, Volume volume, @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> claim) implements MirrorMessage, BackingRequest {
+        public DestroyReplica {
+            claim = Objects.requireNonNullElse(claim, Optional.empty());
+        }
+
+        public DestroyReplica(String from, String group, Volume volume) {
+            this(from, group, volume, Optional.empty());
+        }
+    }
 }

@@ -1,4 +1,5 @@
 package sfo.protocol.golden;
+import sfo.protocol.peer.MirrorMessage;
 
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,7 @@ final class StoredProtection {
                 .withUnits(List.of("postgresql@15-main.service"));
         ServerSettings settings = new ServerSettings(true, 30);
         Map<String, Object> all = new TreeMap<>(ofTheVote());
+        all.put("mirror-message.destroy-replica.claimed", new MirrorMessage.DestroyReplica("a", "files", Stored.GROUP.volumes().get(0), Optional.of(Stored.CLAIM)));
         all.put(
                 "group-event.defined.client-durability",
                 new GroupEvent.Defined(

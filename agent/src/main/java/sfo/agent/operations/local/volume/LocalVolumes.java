@@ -354,7 +354,7 @@ public final class LocalVolumes implements VolumeOperations {
                         Answer.refused("Volume " + name + " cannot be mirrored. No changes were made.", unusable));
             }
             return switch (verb) {
-                case DESTROY -> destroy(definition, volume.get(), by);
+                case DESTROY -> destroy(definition, s.state().claim(), volume.get(), by);
                 case DISABLE -> mirrored(group, volume.get(), false);
                 case ENABLE -> mirrored(group, volume.get(), true);
                 case RESYNC -> resync(group, volume.get());
@@ -442,7 +442,7 @@ public final class LocalVolumes implements VolumeOperations {
         return reply;
     }
 
-    private CompletionStage<Answer> destroy(GroupDefinition group, Volume volume, Operator by) {
+    private CompletionStage<Answer> destroy(GroupDefinition group, Claim claim, Volume volume, Operator by) {
         return access.change(
                         group.name(),
                         d -> DefinitionRules.withoutVolume(d, volume.name()),
@@ -459,7 +459,7 @@ public final class LocalVolumes implements VolumeOperations {
                                                     m,
                                                     Groups.NAME,
                                                     new MirrorMessage.DestroyReplica(
-                                                            access.self(), group.name(), volume)));
+                                                            access.self(), group.name(), volume, Optional.of(claim))));
                             return answer;
                         }));
     }
@@ -468,14 +468,14 @@ public final class LocalVolumes implements VolumeOperations {
      * Tells a replaced member to destroy its managed DRBD replicas, which would otherwise keep connecting to the
      * primary.
      */
-    public void retire(String member, GroupDefinition before) {
+    public void retire(String member, GroupDefinition before, Claim claim) {
         before.volumes().stream()
                 .filter(volume -> volume.managedDrbd().isPresent())
                 .forEach(volume -> agent.peers()
                         .tell(
                                 member,
                                 Groups.NAME,
-                                new MirrorMessage.DestroyReplica(access.self(), before.name(), volume)));
+                                new MirrorMessage.DestroyReplica(access.self(), before.name(), volume, Optional.of(claim))));
     }
 
     private Host host() {

@@ -1,4 +1,6 @@
 package sfo.agent.operations.local.volume;
+import sfo.protocol.model.Claim;
+import java.util.function.BiFunction;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -153,11 +155,7 @@ public final class Replicas {
                     }
                     return secrets;
                 })
-                .thenCompose(secrets -> askAll(
-                        members,
-                        volumes,
-                        volume -> new MirrorMessage.CreateReplica(
-                                access.self(), group, volume, Optional.ofNullable(secrets.get(volume.name())))))
+                .thenCompose(secrets -> askAll(group, members, volumes, (volume, claim) -> new MirrorMessage.CreateReplica(access.self(), group, volume, Optional.ofNullable(secrets.get(volume.name())), claim)))
                 .thenAccept(faults -> {
                     if (!faults.isEmpty()) {
                         throw new IllegalStateException(String.join("; ", faults));
@@ -172,8 +170,13 @@ public final class Replicas {
 
     /** Asks the members to perform the action on their backings, and returns their errors. */
     CompletionStage<List<String>> prepare(String group, List<String> members, List<Volume> volumes, Action action) {
-        return askAll(
-                members, volumes, volume -> new MirrorMessage.PrepareReplica(access.self(), group, volume, action));
+        return askAll(group, members, volumes, (volume, claim) -> new MirrorMessage.PrepareReplica(access.self(), group, volume, action, claim));
+    }
+
+    /** Sends each request under the claim that this appliance has stored. */
+    private CompletionStage<List<String>> askAll(String group, List<String> members, List<Volume> volumes, BiFunction<Volume, Optional<Claim>, MirrorMessage> request) {
+        return access.snapshot(group)
+                .thenCompose(known -> askAll(members, volumes, volume -> request.apply(volume, Optional.of(known.state().claim()))));
     }
 
     private CompletionStage<List<String>> askAll(
