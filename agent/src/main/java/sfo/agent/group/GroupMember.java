@@ -1,5 +1,4 @@
 package sfo.agent.group;
-import sfo.agent.rules.member.replication.BackingAuthority;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -41,6 +40,7 @@ import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.core.Stopping;
 import sfo.agent.rules.member.replication.Assignment;
+import sfo.agent.rules.member.replication.BackingAuthority;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.saga.SagaViews;
 import sfo.config.load.Settings;
@@ -314,7 +314,11 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                         new sfo.protocol.peer.Hello.GroupClaim(me.group(), state.version(), state.claim(), serves),
                         state.openOperation().isPresent());
         tellHolding(state);
-        mirrorKeeper.tell(new Mirrors.Assigned(me.group(), Assignment.of(state, me, stop.what()), BackingAuthority.of(state, me.self()), mirrorStates));
+        mirrorKeeper.tell(new Mirrors.Assigned(
+                me.group(),
+                Assignment.of(state, me, stop.what()),
+                BackingAuthority.of(state, me.self()),
+                mirrorStates));
     }
 
     private void tellHolding(GroupState state) {

@@ -137,7 +137,8 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
             Assignment assignment = groups.get(m.group());
             boolean stored = assignment != null
                     && !assignment.active()
-                    && assignment.claim().equals(m.claim()) && m.claim().appliance().equals(m.from())
+                    && assignment.claim().equals(m.claim())
+                    && m.claim().appliance().equals(m.from())
                     && assignment.group().volumes().contains(m.volume());
             var unused = around.runner()
                     .blocking(() -> resize(m, stored))

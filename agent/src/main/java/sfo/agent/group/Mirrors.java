@@ -1,5 +1,4 @@
 package sfo.agent.group;
-import sfo.agent.rules.member.replication.BackingAuthority;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
@@ -21,6 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.rules.member.core.Dispatch;
 import sfo.agent.rules.member.replication.Assignment;
+import sfo.agent.rules.member.replication.BackingAuthority;
 import sfo.agent.rules.member.replication.MirrorEffect;
 import sfo.agent.rules.member.replication.MirrorInput;
 import sfo.agent.rules.member.replication.ReplicationMachine;
@@ -53,7 +53,11 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
      *
      * @param states receives the local mirror states whenever they change
      */
-    record Assigned(String group, Optional<Assignment> assignment, BackingAuthority authority, ActorRef<List<MirrorState>> states)
+    record Assigned(
+            String group,
+            Optional<Assignment> assignment,
+            BackingAuthority authority,
+            ActorRef<List<MirrorState>> states)
             implements Command {}
 
     public record PeerSays(MirrorMessage message) implements Command {}
@@ -77,7 +81,7 @@ public final class Mirrors extends AbstractBehavior<Mirrors.Command> {
     private final Map<String, ActorRef<List<MirrorState>>> members = new HashMap<>();
     private final Map<String, BackingAuthority> authorities = new HashMap<>();
 
-static Behavior<Command> create(GroupEnvironment around) {
+    static Behavior<Command> create(GroupEnvironment around) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new Mirrors(context, timers, around)));
     }
 
@@ -117,7 +121,7 @@ static Behavior<Command> create(GroupEnvironment around) {
     private Behavior<Command> onAssigned(Assigned assigned) {
         growth.tell(new GrowthFinisher.GroupChanged(assigned.group(), assigned.assignment()));
         members.put(assigned.group(), assigned.states());
-authorities.put(assigned.group(), assigned.authority());
+        authorities.put(assigned.group(), assigned.authority());
         return decide(assigned.group(), new MirrorInput.Assigned(assigned.assignment()));
     }
 
@@ -134,7 +138,9 @@ authorities.put(assigned.group(), assigned.authority());
 
     private Behavior<Command> onMessage(MirrorMessage message) {
         Optional<String> refusal = message instanceof MirrorMessage.BackingRequest request
-                ? authorities.getOrDefault(message.group(), BackingAuthority.UNKNOWN).refusal(request)
+                ? authorities
+                        .getOrDefault(message.group(), BackingAuthority.UNKNOWN)
+                        .refusal(request)
                 : Optional.empty();
         if (refusal.isPresent()) {
             refuse((MirrorMessage.BackingRequest) message, refusal.get());
@@ -159,7 +165,9 @@ authorities.put(assigned.group(), assigned.authority());
         LOG.warn("{} keeps its replica of {}/{} unchanged: {}", around.self(), request.group(), volume, why);
         if (!(request instanceof MirrorMessage.DestroyReplica)) {
             around.peers()
-                    .tell(request.from(), new MirrorMessage.ReplicaCreated(around.self(), request.group(), volume, Optional.of(why)));
+                    .tell(
+                            request.from(),
+                            new MirrorMessage.ReplicaCreated(around.self(), request.group(), volume, Optional.of(why)));
         }
     }
 

@@ -37,7 +37,8 @@ final class Administrator {
     /** Reasons whose remedies can wait until clients are served again. */
     private static final Predicate<Reason> ABOUT_REDUNDANCY = ReasonCode.anyOf(
             ReasonCode.IN_MAINTENANCE,
-            ReasonCode.AUTO_FAILOVER_STOPPED, ReasonCode.CHANGE_OVERRULED,
+            ReasonCode.AUTO_FAILOVER_STOPPED,
+            ReasonCode.CHANGE_OVERRULED,
             ReasonCode.MEMBER_SILENT,
             ReasonCode.TERMS_CHANGE);
 

@@ -1,6 +1,4 @@
 package sfo.it.simulate;
-import sfo.agent.rules.definition.ManagedDrbdRules;
-import sfo.protocol.model.ManagedDrbd;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -13,6 +11,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import sfo.agent.rules.definition.ManagedDrbdRules;
 import sfo.agent.rules.group.GroupRules;
 import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.Cidr;
@@ -21,6 +20,7 @@ import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Terms;
 import sfo.protocol.model.Volume;
@@ -33,7 +33,7 @@ final class Group {
     final int number;
     final Mirror mirror;
     final GrantedVotes votes = new GrantedVotes();
-final AcknowledgedChanges changes = new AcknowledgedChanges();
+    final AcknowledgedChanges changes = new AcknowledgedChanges();
     private final GroupDefinition initial;
     /** The newest definition in any journal, or the initial one if none is stored. */
     private GroupDefinition definition;
@@ -344,8 +344,8 @@ final AcknowledgedChanges changes = new AcknowledgedChanges();
                                 participant == on(anyMember().claim().appliance()))) {
             world.log("-- the checks" + label() + " apply again");
             excuse = "";
-changes.forget();
-acceptLossAt(on(anyMember().claim().appliance()));
+            changes.forget();
+            acceptLossAt(on(anyMember().claim().appliance()));
         }
     }
 

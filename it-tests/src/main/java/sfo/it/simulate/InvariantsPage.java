@@ -61,7 +61,8 @@ final class InvariantsPage {
                 spares. Seeds from 3,000,000,000 on use automatic failover; no operator intervenes there, so nothing is excused.
                 Adding 500,000,000 to either adds units and scheduled drills. Seeds from 4,000,000,000 on also use automatic failover,
                 and their faults strike during a move, an undo or a failover. Four fifths of the automatic schedules use the replica
-                vote. The others use the timing rule, and some of them change to the vote after 40 s.
+                vote. The others use the timing rule, under which no automatic failover may start, and
+                some of them change to the vote after 40 s.
 
                 Seeds from 5,000,000,000 on add dead and hung disks, daemons and servers, and dead links. At the end of such a schedule,
                 one more fault strikes the group at rest, which must be served again within 150 s unless no member could serve it. Every
@@ -80,7 +81,10 @@ final class InvariantsPage {
                 Each invariant is checked after every event that could break it. I7 is also checked after all faults are repaired,
                 and I8 only in schedules with config backups. I5 concerns processes, so only real scenarios test it. Two active
                 appliances or lost writes are not a violation if an operator caused them: with `--override`, `--accept-loss`,
-                `sfo resolve` or `sfo resume`, or with a failover when no voter can tell that the peer is running.
+                `sfo resolve` or `sfo resume`, or with a failover when no voter can tell that the peer is running. Nor is the loss of writes in the moment
+                between a replica's write error and the vote.
+
+                Every schedule also checks that a change of the definition survives, unless its command warned or a journal was lost.
 
                 | Invariant | Meaning | Schedules | Violations |
                 | --- | --- | --- | --- |

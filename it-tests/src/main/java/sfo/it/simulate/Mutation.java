@@ -1,7 +1,4 @@
 package sfo.it.simulate;
-import sfo.protocol.model.ReasonCode;
-import sfo.protocol.control.Answer;
-import sfo.agent.rules.member.handover.CessionState;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -35,6 +32,7 @@ import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.Operation;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.failover.FailoverState;
+import sfo.agent.rules.member.handover.CessionState;
 import sfo.agent.rules.member.handover.GiverMemory;
 import sfo.agent.rules.member.handover.GiverState;
 import sfo.agent.rules.member.lease.LeaseMemory;
@@ -47,12 +45,12 @@ import sfo.agent.rules.member.replication.ReplicationMachine;
 import sfo.agent.rules.member.replication.ReplicationMemory;
 import sfo.agent.rules.readiness.LivenessRules.Heard;
 import sfo.agent.rules.readiness.LivenessRules.Probe;
-import sfo.agent.rules.readiness.LossTimes;
 import sfo.agent.rules.readiness.ReadinessRules;
 import sfo.agent.rules.saga.Planner;
 import sfo.agent.rules.saga.SagaDecision;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaState;
+import sfo.protocol.control.Answer;
 import sfo.protocol.control.Drill;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.control.Views.DossierView;
@@ -67,6 +65,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
@@ -720,8 +719,11 @@ enum Mutation {
             Decision d = super.member(me, state, memory, now, input);
             List<MemberEffect> effects = d.effects().stream()
                     .map(effect -> effect instanceof MemberEffect.Reply reply
-                                    && ReasonCode.CHANGE_NOT_REPLICATED.isIn(reply.answer().reasons())
-                            ? new MemberEffect.Reply(reply.requestId(), Answer.done(reply.answer().text()))
+                                    && ReasonCode.CHANGE_NOT_REPLICATED.isIn(
+                                            reply.answer().reasons())
+                            ? new MemberEffect.Reply(
+                                    reply.requestId(),
+                                    Answer.done(reply.answer().text()))
                             : effect)
                     .toList();
             return new Decision(d.memory(), d.events(), effects);
@@ -734,7 +736,9 @@ enum Mutation {
     CEDE_DURING_THE_LEASE(World.FIRST_WITH_HEALTH_FAULTS, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            if (memory.operation().filter(o -> o.stage() instanceof CessionState.Isolating).isEmpty()) {
+            if (memory.operation()
+                    .filter(o -> o.stage() instanceof CessionState.Isolating)
+                    .isEmpty()) {
                 return super.member(me, state, memory, now, input);
             }
             long earlier = now.nanos() - Timings.EXTENDED_LEASE.toNanos() / 4;
@@ -742,7 +746,8 @@ enum Mutation {
             Optional<Operation> waited = memory.operation()
                     .map(o -> new Operation(
                             o.requestId(), o.request(), earlier, earlier, o.waitingSinceWall(), o.saga(), o.stage()));
-            return super.member(me, state, with(memory, memory.replicas(), expired, memory.giver(), waited), now, input);
+            return super.member(
+                    me, state, with(memory, memory.replicas(), expired, memory.giver(), waited), now, input);
         }
     }),
 
@@ -840,7 +845,10 @@ enum Mutation {
                 s.skipped(),
                 stop,
                 replicas,
-                settled, s.unreplicated(), s.overruled(), s.destroyed());
+                settled,
+                s.unreplicated(),
+                s.overruled(),
+                s.destroyed());
     }
 
     private static Memory withActiveHeardAt(Memory m, Map<String, Long> heard) {

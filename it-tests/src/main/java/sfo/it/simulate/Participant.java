@@ -342,7 +342,7 @@ final class Participant {
         stored = GroupState.EMPTY;
         failedUnder = Optional.empty();
         sagaLogs.clear();
-group.changes.forget();
+        group.changes.forget();
         group.changed();
     }
 

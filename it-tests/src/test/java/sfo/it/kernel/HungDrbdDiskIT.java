@@ -21,7 +21,8 @@ class HungDrbdDiskIT extends Scenario {
     @Test
     void theStandbyTakesOverAndTheApplianceRejoins() {
         serve(Machines.withDisks(32).nodes("a", "b", Cluster.WITNESS).group("--lease 5"));
-        a.sfo.must("cdp create demo/tank --engine drbd" + Machines.backings(cluster, a.disk().device()));
+        a.sfo.must("cdp create demo/tank --engine drbd"
+                + Machines.backings(cluster, a.disk().device()));
         a.sfo.must("group set demo --auto-failover on");
         Health.awaitReplicaVote(cluster, a);
         records.writeAndVerify(a);

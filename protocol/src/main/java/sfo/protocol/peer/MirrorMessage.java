@@ -48,9 +48,9 @@ public sealed interface MirrorMessage extends PeerMessage {
     interface BackingRequest {
         String from();
 
-String group();
+        String group();
 
-Volume volume();
+        Volume volume();
 
         /** The sender's claim. Releases up to 0.3.0 send none. */
         Optional<Claim> claim();
@@ -61,7 +61,9 @@ Volume volume();
             String from,
             String group,
             Volume volume,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd.Secret> secret, @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> claim) implements MirrorMessage, BackingRequest {
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ManagedDrbd.Secret> secret,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> claim)
+            implements MirrorMessage, BackingRequest {
         public CreateReplica {
             secret = Objects.requireNonNullElse(secret, Optional.empty());
             claim = Objects.requireNonNullElse(claim, Optional.empty());
@@ -80,7 +82,13 @@ Volume volume();
      * Asks the receiver to check or change a replica's backing, before or after the replica is created.
      * {@link ReplicaCreated} is the answer.
      */
-    record PrepareReplica(String from, String group, Volume volume, Action action, @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> claim) implements MirrorMessage, BackingRequest {
+    record PrepareReplica(
+            String from,
+            String group,
+            Volume volume,
+            Action action,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> claim)
+            implements MirrorMessage, BackingRequest {
         public PrepareReplica {
             claim = Objects.requireNonNullElse(claim, Optional.empty());
         }
@@ -149,7 +157,12 @@ Volume volume();
     record ReplicaResized(String from, String group, String id, Optional<Target> target, Optional<String> refused)
             implements MirrorMessage {}
 
-    record DestroyReplica(String from, String group, Volume volume, @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> claim) implements MirrorMessage, BackingRequest {
+    record DestroyReplica(
+            String from,
+            String group,
+            Volume volume,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Claim> claim)
+            implements MirrorMessage, BackingRequest {
         public DestroyReplica {
             claim = Objects.requireNonNullElse(claim, Optional.empty());
         }

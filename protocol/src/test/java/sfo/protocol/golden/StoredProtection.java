@@ -1,5 +1,4 @@
 package sfo.protocol.golden;
-import sfo.protocol.peer.MirrorMessage;
 
 import java.util.List;
 import java.util.Map;
@@ -21,6 +20,7 @@ import sfo.protocol.model.OtherCopies;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.peer.GroupMessage;
+import sfo.protocol.peer.MirrorMessage;
 import sfo.protocol.plan.Resource;
 
 /**
@@ -38,7 +38,10 @@ final class StoredProtection {
                 .withUnits(List.of("postgresql@15-main.service"));
         ServerSettings settings = new ServerSettings(true, 30);
         Map<String, Object> all = new TreeMap<>(ofTheVote());
-        all.put("mirror-message.destroy-replica.claimed", new MirrorMessage.DestroyReplica("a", "files", Stored.GROUP.volumes().get(0), Optional.of(Stored.CLAIM)));
+        all.put(
+                "mirror-message.destroy-replica.claimed",
+                new MirrorMessage.DestroyReplica(
+                        "a", "files", Stored.GROUP.volumes().get(0), Optional.of(Stored.CLAIM)));
         all.put(
                 "group-event.defined.client-durability",
                 new GroupEvent.Defined(

@@ -106,7 +106,8 @@ public final class GroupCommands extends CommandGroup {
                             .groups()
                             .changeSettings(group, Map.of(GroupSetting.AUTO_FAILOVER, "on"), operator()));
             return set.exit() == ExitCode.DONE
-                    ? new Answer(ExitCode.DONE, created.text() + "\n" + set.text(), created.reasons(), created.body()).besides(set.reasons())
+                    ? new Answer(ExitCode.DONE, created.text() + "\n" + set.text(), created.reasons(), created.body())
+                            .besides(set.reasons())
                     : new Answer(
                             ExitCode.NEEDS_ATTENTION,
                             "group " + group + " was created, but automatic failover is off: " + set.text()

@@ -1,5 +1,4 @@
 package sfo.agent.cli.iscsi;
-import sfo.protocol.model.Reason;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -30,6 +29,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.Reason;
 
 @Command(
         name = "import",

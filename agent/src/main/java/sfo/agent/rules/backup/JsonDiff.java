@@ -37,7 +37,8 @@ public final class JsonDiff {
         return found;
     }
 
-    private static void compare(String path, @Nullable JsonNode before, @Nullable JsonNode after, List<Difference> lines) {
+    private static void compare(
+            String path, @Nullable JsonNode before, @Nullable JsonNode after, List<Difference> lines) {
         if (Objects.equals(before, after)) {
             return;
         }

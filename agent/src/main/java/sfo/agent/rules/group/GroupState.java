@@ -67,7 +67,10 @@ public record GroupState(
         List<String> skipped,
         Optional<GroupEvent.AutoFailoverStopped> autoStop,
         ReplicaRecord replicas,
-        boolean replicasSettled, Optional<GroupEvent.Unreplicated> unreplicated, List<String> overruled, boolean destroyed) {
+        boolean replicasSettled,
+        Optional<GroupEvent.Unreplicated> unreplicated,
+        List<String> overruled,
+        boolean destroyed) {
     /**
      * The prefix of the stored reason for a claim that was received in a handover. Do not change it: released journals
      * contain it.
@@ -99,7 +102,11 @@ public record GroupState(
             Set.of(),
             List.of(),
             Optional.empty(),
-            ReplicaRecord.NONE, true, Optional.empty(), List.of(), false);
+            ReplicaRecord.NONE,
+            true,
+            Optional.empty(),
+            List.of(),
+            false);
 
     /**
      * Applies an event. After a gap in the ordinals this appliance abstains, because a lost event may have been a vote.
@@ -239,8 +246,8 @@ public record GroupState(
         private ReplicaRecord replicas;
         private boolean replicasSettled;
         private Optional<GroupEvent.Unreplicated> unreplicated;
-private List<String> overruled;
-private boolean destroyed;
+        private List<String> overruled;
+        private boolean destroyed;
 
         Draft(GroupState from) {
             ordinal = from.ordinal;
@@ -267,8 +274,8 @@ private boolean destroyed;
             replicas = from.replicas;
             replicasSettled = from.replicasSettled;
             unreplicated = from.unreplicated;
-overruled = from.overruled;
-destroyed = from.destroyed;
+            overruled = from.overruled;
+            destroyed = from.destroyed;
         }
 
         void serveNothing() {
@@ -300,7 +307,10 @@ destroyed = from.destroyed;
                     skipped,
                     autoStop,
                     replicas,
-                    replicasSettled, unreplicated, overruled, destroyed);
+                    replicasSettled,
+                    unreplicated,
+                    overruled,
+                    destroyed);
         }
     }
 

@@ -1,9 +1,9 @@
 package sfo.agent.rules.health;
-import sfo.protocol.model.Fault;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;

@@ -83,7 +83,9 @@ final class Heartbeats {
             m.lease.bind();
         }
         // A claim is ceded only after every earlier lease has ended, even if its former owner still has resources.
-        if (beat.claim().equals(context.claim()) && (beat.standingBy() || beat.claim().isCeded()) && !ownsClaim) {
+        if (beat.claim().equals(context.claim())
+                && (beat.standingBy() || beat.claim().isCeded())
+                && !ownsClaim) {
             m.lease.onReleased(from);
         }
         m.lease.renew();

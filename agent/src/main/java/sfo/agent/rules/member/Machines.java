@@ -1,9 +1,9 @@
 package sfo.agent.rules.member;
-import sfo.agent.rules.member.change.ChangeReplication;
 
 import java.util.function.BiConsumer;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.change.ChangeMachine;
+import sfo.agent.rules.member.change.ChangeReplication;
 import sfo.agent.rules.member.change.DefinitionReceiver;
 import sfo.agent.rules.member.change.StandbyChange;
 import sfo.agent.rules.member.core.CurrentOperation;
@@ -49,7 +49,7 @@ final class Machines {
     final Sagas sagas;
     final ResumeMachine resume;
     final ChangeReplication replication;
-final DefinitionReceiver definitions;
+    final DefinitionReceiver definitions;
     final StandbyChange standby;
     final ChangeMachine change;
     final Cession cession;
@@ -80,9 +80,10 @@ final DefinitionReceiver definitions;
         sagas = new Sagas(context, liveness);
         resume = new ResumeMachine(context, memory.resume(), replicas, vote, lease, health, claims, election, sagas);
         replication = new ChangeReplication(context, liveness);
-definitions = new DefinitionReceiver(context, lease, claims, election, sagas, replication);
+        definitions = new DefinitionReceiver(context, lease, claims, election, sagas, replication);
         standby = new StandbyChange(context, liveness, replicas, replication);
-        change = new ChangeMachine(context, definedAt, liveness, vote, lease, claims, sagas, health, resume, standby, replication);
+        change = new ChangeMachine(
+                context, definedAt, liveness, vote, lease, claims, sagas, health, resume, standby, replication);
         cession = new Cession(context, liveness, replicas, lease, health, claims, election, sagas);
         preparation = new HandoverPreparation(context, liveness, replicas, health, sagas, standby, cession);
         giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, claims, election);

@@ -1,5 +1,4 @@
 package sfo.agent.rules.member;
-import sfo.agent.rules.member.change.ChangeReplication;
 
 import java.util.List;
 import java.util.Map;
@@ -13,6 +12,7 @@ import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.group.VoterRules;
+import sfo.agent.rules.member.change.ChangeReplication;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.failover.AutomaticFailover;

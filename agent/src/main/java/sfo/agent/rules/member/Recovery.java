@@ -55,7 +55,9 @@ final class Recovery {
             return;
         }
         m.operation.finish(
-                m.operation.isIn(ChangeState.Adjusting.class) || m.operation.isIn(ChangeState.Settling.class) || m.operation.isIn(ChangeState.Replicating.class)
+                m.operation.isIn(ChangeState.Adjusting.class)
+                                || m.operation.isIn(ChangeState.Settling.class)
+                                || m.operation.isIn(ChangeState.Replicating.class)
                         ? Answer.of(
                                 ExitCode.NEEDS_ATTENTION,
                                 "the journal could not be written, and the change may already be partly in effect; run the command again")
@@ -94,7 +96,8 @@ final class Recovery {
     }
 
     static void onEffectFailed(Machines m, String error) {
-        if (m.operation.current().flatMap(Operation::saga).isEmpty() && !m.operation.isIn(ChangeState.Replicating.class)) {
+        if (m.operation.current().flatMap(Operation::saga).isEmpty()
+                && !m.operation.isIn(ChangeState.Replicating.class)) {
             m.operation.finish(
                     Answer.of(ExitCode.ROLLED_BACK, "the operation failed and no changes were made: " + error));
         }
@@ -130,7 +133,8 @@ final class Recovery {
             context.reply(requestId, Answer.done("the override of group " + context.group() + " is acknowledged"));
         } else if (!journal.overruled().isEmpty()) {
             context.store((n, at) -> new GroupEvent.Overruled(n, List.of(), at));
-            context.reply(requestId, Answer.done("the overruled changes of group " + context.group() + " are acknowledged"));
+            context.reply(
+                    requestId, Answer.done("the overruled changes of group " + context.group() + " are acknowledged"));
         } else {
             context.reply(
                     requestId, Answer.refused("there is nothing to resolve in group " + context.group(), List.of()));

@@ -79,7 +79,9 @@ public final class LocalMoves implements MoveOperations {
                         by,
                         progress)
                 .thenCompose(answer -> answer.exit() == ExitCode.DONE
-                        ? redundancy(group, to, begun).thenApply(text -> Answer.done(answer.text() + ". " + text).besides(answer.reasons()))
+                        ? redundancy(group, to, begun)
+                                .thenApply(text ->
+                                        Answer.done(answer.text() + ". " + text).besides(answer.reasons()))
                         : completedFuture(answer));
     }
 

@@ -187,9 +187,11 @@ final class MaintenanceRun {
             }
             CompletionStage<Result> away = plan.to().isEmpty()
                     ? stillAway(group)
-                    : submit.apply(new Planned(group.name(), Kind.MOVE, plan.to().get(), false, force))
+                    : submit.apply(new Planned(
+                                    group.name(), Kind.MOVE, plan.to().get(), false, force))
                             .thenApply(answer -> new Result(group, plan.to(), answer));
-            return away.thenApply(result -> new Result(group, result.to(), result.answer().besides(marked.answer().reasons())));
+            return away.thenApply(result -> new Result(
+                    group, result.to(), result.answer().besides(marked.answer().reasons())));
         });
     }
 
@@ -236,7 +238,12 @@ final class MaintenanceRun {
         String text = "stays on " + active
                 + (away ? "; to bring it home, run: sfo move " + group.name() + " --to " + appliance : "");
         return mark(group, Kind.MAINTENANCE_OFF, dryRun)
-                .thenApply(result -> result.failed() ? result : new Result(group, Optional.empty(), Answer.done(text).besides(result.answer().reasons())));
+                .thenApply(result -> result.failed()
+                        ? result
+                        : new Result(
+                                group,
+                                Optional.empty(),
+                                Answer.done(text).besides(result.answer().reasons())));
     }
 
     // --- shared steps

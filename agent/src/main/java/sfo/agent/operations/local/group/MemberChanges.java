@@ -88,7 +88,9 @@ public final class MemberChanges {
                     if (answer.exit() == ExitCode.DONE) {
                         c.out()
                                 .ifPresent(out -> volumes.retire(
-                                        out, s.state().definition().orElseThrow(), s.state().claim()));
+                                        out,
+                                        s.state().definition().orElseThrow(),
+                                        s.state().claim()));
                     }
                     return answer;
                 })

@@ -165,7 +165,8 @@ public final class LocalGrowth implements GrowthOperations {
                             "",
                             by)
                     .thenCompose(answer -> answer.exit() == ExitCode.DONE
-                            ? awaitFinished(Call.within(PATIENCE)).thenApply(end -> end.besides(answer.reasons())) : completedFuture(answer))
+                            ? awaitFinished(Call.within(PATIENCE)).thenApply(end -> end.besides(answer.reasons()))
+                            : completedFuture(answer))
                     .thenApply(answer -> {
                         show("grow", title, answer.exit() == ExitCode.DONE ? "done" : "failed", begun, "");
                         return answer;

@@ -475,7 +475,8 @@ public final class LocalVolumes implements VolumeOperations {
                         .tell(
                                 member,
                                 Groups.NAME,
-                                new MirrorMessage.DestroyReplica(access.self(), before.name(), volume, Optional.of(claim))));
+                                new MirrorMessage.DestroyReplica(
+                                        access.self(), before.name(), volume, Optional.of(claim))));
     }
 
     private Host host() {

@@ -1,6 +1,4 @@
 package sfo.agent.operations.local.volume;
-import sfo.protocol.model.Claim;
-import java.util.function.BiFunction;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -11,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -24,6 +23,7 @@ import sfo.agent.runtime.KeepAlive;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.Claim;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.ManagedDrbd;
@@ -155,7 +155,12 @@ public final class Replicas {
                     }
                     return secrets;
                 })
-                .thenCompose(secrets -> askAll(group, members, volumes, (volume, claim) -> new MirrorMessage.CreateReplica(access.self(), group, volume, Optional.ofNullable(secrets.get(volume.name())), claim)))
+                .thenCompose(secrets -> askAll(
+                        group,
+                        members,
+                        volumes,
+                        (volume, claim) -> new MirrorMessage.CreateReplica(
+                                access.self(), group, volume, Optional.ofNullable(secrets.get(volume.name())), claim)))
                 .thenAccept(faults -> {
                     if (!faults.isEmpty()) {
                         throw new IllegalStateException(String.join("; ", faults));
@@ -170,13 +175,25 @@ public final class Replicas {
 
     /** Asks the members to perform the action on their backings, and returns their errors. */
     CompletionStage<List<String>> prepare(String group, List<String> members, List<Volume> volumes, Action action) {
-        return askAll(group, members, volumes, (volume, claim) -> new MirrorMessage.PrepareReplica(access.self(), group, volume, action, claim));
+        return askAll(
+                group,
+                members,
+                volumes,
+                (volume, claim) -> new MirrorMessage.PrepareReplica(access.self(), group, volume, action, claim));
     }
 
     /** Sends each request under the claim that this appliance has stored. */
-    private CompletionStage<List<String>> askAll(String group, List<String> members, List<Volume> volumes, BiFunction<Volume, Optional<Claim>, MirrorMessage> request) {
+    private CompletionStage<List<String>> askAll(
+            String group,
+            List<String> members,
+            List<Volume> volumes,
+            BiFunction<Volume, Optional<Claim>, MirrorMessage> request) {
         return access.snapshot(group)
-                .thenCompose(known -> askAll(members, volumes, volume -> request.apply(volume, Optional.of(known.state().claim()))));
+                .thenCompose(known -> askAll(
+                        members,
+                        volumes,
+                        volume ->
+                                request.apply(volume, Optional.of(known.state().claim()))));
     }
 
     private CompletionStage<List<String>> askAll(

@@ -54,7 +54,8 @@ record VolumeConversion(GroupsPart part, GroupAccess access, Replicas replicas, 
                             ? passed()
                             : define(definition, volume.get(), planned, by)
                                     .thenCompose(defined -> defined.exit() == ExitCode.DONE
-                                            ? restart(known, planned, by, progress).thenApply(end -> end.besides(defined.reasons()))
+                                            ? restart(known, planned, by, progress)
+                                                    .thenApply(end -> end.besides(defined.reasons()))
                                             : completedFuture(defined)));
         });
     }

@@ -28,8 +28,8 @@ public final class ChangeMachine {
             .ignore(ChangeState.Adjusting.class)
             .on(ChangeState.Announcing.class, (machine, state) -> machine.standby.poll())
             .on(ChangeState.Switching.class, (machine, state) -> machine.standby.poll())
-.on(ChangeState.Replicating.class, (machine, state) -> machine.replication.poll(state))
-.complete();
+            .on(ChangeState.Replicating.class, (machine, state) -> machine.replication.poll(state))
+            .complete();
 
     private final DecisionContext context;
     private final CurrentOperation operation;
@@ -39,7 +39,7 @@ public final class ChangeMachine {
     private final QuorumChange quorum;
     private final OfflineChange offline;
     private final StandbyChange standby;
-private final ChangeReplication replication;
+    private final ChangeReplication replication;
 
     /** @param definedAt when the definition was last stored, by the monotonic clock */
     public ChangeMachine(
@@ -52,8 +52,9 @@ private final ChangeReplication replication;
             Sagas sagas,
             HealthMachine health,
             ResumeMachine resume,
-            StandbyChange standby, ChangeReplication replication) {
-this.replication = replication;
+            StandbyChange standby,
+            ChangeReplication replication) {
+        this.replication = replication;
         this.context = context;
         this.operation = context.operation();
         this.lifecycle = new GroupLifecycle(context, claims, sagas);
@@ -106,13 +107,16 @@ this.replication = replication;
     }
 
     public void onHeartbeat(GroupMessage.Beat beat) {
-replication.onHeartbeat(beat);
-operation.stage(ChangeState.Replicating.class).filter(any -> !context.ownsClaim()).ifPresent(replication::poll);
+        replication.onHeartbeat(beat);
+        operation
+                .stage(ChangeState.Replicating.class)
+                .filter(any -> !context.ownsClaim())
+                .ifPresent(replication::poll);
         quorum.complete();
     }
 
     public void onStored(GroupMessage.DefinitionKept answer) {
-replication.onStored(answer);
+        replication.onStored(answer);
         operation.stage(ChangeState.Offering.class).ifPresent(state -> lifecycle.onStored(state, answer));
         operation.stage(ChangeState.Distributing.class).ifPresent(state -> addresses.onStored(state, answer));
     }

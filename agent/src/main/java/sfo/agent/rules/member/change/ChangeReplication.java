@@ -53,8 +53,8 @@ public final class ChangeReplication {
     private boolean endIfDue(ChangeState.Replicating state) {
         // A new member sends no heartbeats until it has the definition.
         boolean expected = state.missing().stream()
-                .anyMatch(member ->
-                        liveness.heartbeat(member).isPresent() || !state.before().hasVoter(member));
+                .anyMatch(member -> liveness.heartbeat(member).isPresent()
+                        || !state.before().hasVoter(member));
         if (expected && !operation.hasWaited(CurrentOperation.PEER_TIMEOUT)) {
             return false;
         }
@@ -172,7 +172,9 @@ public final class ChangeReplication {
     }
 
     private void follow(List<String> settings, List<String> members) {
-        if (unreplicated().filter(it -> it.settings().equals(settings) && it.members().equals(members)).isEmpty()) {
+        if (unreplicated()
+                .filter(it -> it.settings().equals(settings) && it.members().equals(members))
+                .isEmpty()) {
             context.store((n, at) -> new GroupEvent.Unreplicated(n, settings, members, at));
         }
     }

@@ -1,10 +1,10 @@
 package sfo.agent.rules.member.change;
-import sfo.protocol.control.Answer;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import sfo.agent.rules.member.core.Stage;
+import sfo.protocol.control.Answer;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 
@@ -43,5 +43,6 @@ public sealed interface ChangeState extends Stage {
      *
      * @param version the version that contains the change
      */
-    record Replicating(GroupDefinition before, long version, List<String> missing, Answer answer) implements ChangeState {}
+    record Replicating(GroupDefinition before, long version, List<String> missing, Answer answer)
+            implements ChangeState {}
 }

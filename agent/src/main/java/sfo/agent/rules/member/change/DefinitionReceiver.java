@@ -21,11 +21,16 @@ public final class DefinitionReceiver {
     private final Claims claims;
     private final ElectionMachine election;
     private final Sagas sagas;
-private final ChangeReplication replication;
+    private final ChangeReplication replication;
 
     public DefinitionReceiver(
-            DecisionContext context, LeaseMachine lease, Claims claims, ElectionMachine election, Sagas sagas, ChangeReplication replication) {
-this.replication = replication;
+            DecisionContext context,
+            LeaseMachine lease,
+            Claims claims,
+            ElectionMachine election,
+            Sagas sagas,
+            ChangeReplication replication) {
+        this.replication = replication;
         this.context = context;
         this.lease = lease;
         this.claims = claims;
@@ -139,7 +144,7 @@ this.replication = replication;
             lease.onBecameVoter();
         }
         replication.onReplacing(definition);
-context.storeDefinition(definition);
+        context.storeDefinition(definition);
     }
 
     private void answer(GroupMessage.Definition message, long version, Optional<String> refusal) {

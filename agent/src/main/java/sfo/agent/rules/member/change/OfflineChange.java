@@ -22,10 +22,11 @@ final class OfflineChange {
     private final DecisionContext context;
     private final LivenessMachine liveness;
     private final ResumeMachine resume;
-private final ChangeReplication replication;
+    private final ChangeReplication replication;
 
-    OfflineChange(DecisionContext context, LivenessMachine liveness, ResumeMachine resume, ChangeReplication replication) {
-this.replication = replication;
+    OfflineChange(
+            DecisionContext context, LivenessMachine liveness, ResumeMachine resume, ChangeReplication replication) {
+        this.replication = replication;
         this.context = context;
         this.liveness = liveness;
         this.resume = resume;
@@ -61,9 +62,11 @@ this.replication = replication;
             return;
         }
         GroupDefinition before = context.definition();
-context.storeDefinition(numbered);
+        context.storeDefinition(numbered);
         resume.retryNow();
-        replication.finish(before, Answer.done(
+        replication.finish(
+                before,
+                Answer.done(
                         "The change is saved. It takes effect when group " + context.group() + " is served again."));
     }
 }

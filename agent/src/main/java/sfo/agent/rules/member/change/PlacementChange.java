@@ -17,10 +17,10 @@ import sfo.protocol.model.Reason;
 public final class PlacementChange {
     private final DecisionContext context;
     private final OperatorRequest.Planned planned;
-private final ChangeReplication replication;
+    private final ChangeReplication replication;
 
     public PlacementChange(DecisionContext context, OperatorRequest.Planned planned, ChangeReplication replication) {
-this.replication = replication;
+        this.replication = replication;
         this.context = context;
         this.planned = planned;
     }
@@ -72,10 +72,11 @@ this.replication = replication;
         }
         String text = subject + " is now " + state;
         GroupDefinition before = context.definition();
-context.define(changed);
+        context.define(changed);
         Operator by = planned.by();
         context.warn(text + ", by " + by.user() + (by.reason().isEmpty() ? "" : ": " + by.reason()));
-        replication.finish(before, Answer.done(text)); }
+        replication.finish(before, Answer.done(text));
+    }
 
     /** A repeated command repeats the warning about a change that a member still lacks. */
     private void unchanged(String text) {

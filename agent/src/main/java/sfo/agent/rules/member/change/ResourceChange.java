@@ -30,10 +30,10 @@ final class ResourceChange {
     private final CurrentOperation operation;
     private final Sagas sagas;
     private final HealthMachine health;
-private final ChangeReplication replication;
+    private final ChangeReplication replication;
 
     ResourceChange(DecisionContext context, Sagas sagas, HealthMachine health, ChangeReplication replication) {
-this.replication = replication;
+        this.replication = replication;
         this.context = context;
         this.operation = context.operation();
         this.sagas = sagas;
@@ -60,7 +60,7 @@ this.replication = replication;
             boolean votersAgreed = context.definition().former().isPresent()
                     || context.definition().agreed().equals(state.target().agreed());
             GroupDefinition before = context.definition();
-context.define(state.target());
+            context.define(state.target());
             request.override()
                     .filter(why -> !votersAgreed)
                     .ifPresent(why -> context.store((n, at) -> new GroupEvent.Overridden(n, why, at)));

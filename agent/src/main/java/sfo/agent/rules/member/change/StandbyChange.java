@@ -42,10 +42,11 @@ public final class StandbyChange {
     private final CurrentOperation operation;
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
-private final ChangeReplication replication;
+    private final ChangeReplication replication;
 
-    public StandbyChange(DecisionContext context, LivenessMachine liveness, LocalReplicas replicas, ChangeReplication replication) {
-this.replication = replication;
+    public StandbyChange(
+            DecisionContext context, LivenessMachine liveness, LocalReplicas replicas, ChangeReplication replication) {
+        this.replication = replication;
         this.context = context;
         this.operation = context.operation();
         this.liveness = liveness;
@@ -151,7 +152,9 @@ this.replication = replication;
         if (overwrites()) {
             context.emit(new MemberEffect.AcceptLoss(true));
         }
-        replication.finish(context.definition().withReplicas(List.of()), Answer.done(to + " is the standby of group " + context.group()));
+        replication.finish(
+                context.definition().withReplicas(List.of()),
+                Answer.done(to + " is the standby of group " + context.group()));
     }
 
     private boolean overwrites() {

@@ -1,18 +1,18 @@
 package sfo.agent.rules.member.handover;
-import sfo.agent.rules.group.LeaseRules;
-import sfo.agent.rules.health.CessionRules;
-import sfo.agent.rules.member.lease.LeaseMachine;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import sfo.agent.rules.group.GroupRules.Standing;
+import sfo.agent.rules.group.LeaseRules;
+import sfo.agent.rules.health.CessionRules;
 import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.Signal;
 import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.election.ElectionMachine;
 import sfo.agent.rules.member.health.HealthMachine;
+import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.serving.Sagas;
@@ -37,7 +37,7 @@ public final class Cession {
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
     private final LeaseMachine lease;
-private final HealthMachine health;
+    private final HealthMachine health;
     private final Claims claims;
     private final ElectionMachine election;
     private final Sagas sagas;
@@ -45,7 +45,9 @@ private final HealthMachine health;
     public Cession(
             DecisionContext context,
             LivenessMachine liveness,
-            LocalReplicas replicas, LeaseMachine lease, HealthMachine health,
+            LocalReplicas replicas,
+            LeaseMachine lease,
+            HealthMachine health,
             Claims claims,
             ElectionMachine election,
             Sagas sagas) {
@@ -54,7 +56,7 @@ private final HealthMachine health;
         this.liveness = liveness;
         this.replicas = replicas;
         this.lease = lease;
-this.health = health;
+        this.health = health;
         this.claims = claims;
         this.election = election;
         this.sagas = sagas;
@@ -135,15 +137,19 @@ this.health = health;
         if (!context.isActive()) {
             operation.finish(Answer.of(
                     ExitCode.BUSY, context.claimedBy() + "; for details, run: sfo status " + context.group()));
-        } else if (stopped && objections.isEmpty() && context.journal().replicas().names(to) && isConfirmed()) {
+        } else if (stopped
+                && objections.isEmpty()
+                && context.journal().replicas().names(to)
+                && isConfirmed()) {
             operation.showEnded("lease", "The lease has expired", true, operation.elapsedMillis(), "");
             cede(to);
             sagas.release();
         } else if (!context.journal().replicas().names(to)
                 || operation.hasWaited(lease.expiryWait().plus(CONFIRMATION_TIMEOUT))) {
             operation.finish(Answer.refused(
-                    "cannot hand " + context.group() + " over to " + to + ": the voters do not confirm that it can take over. "
-                            + context.self() + " keeps the group. For details, run: sfo status " + context.group(),
+                    "cannot hand " + context.group() + " over to " + to
+                            + ": the voters do not confirm that it can take over. " + context.self()
+                            + " keeps the group. For details, run: sfo status " + context.group(),
                     objections));
         }
     }
@@ -165,11 +171,13 @@ this.health = health;
         // Wait until no volume is primary. A mirror state from before the release says nothing about the last writes.
         boolean released = replicas.replicated().noneMatch(state -> state.role() == Role.PRIMARY);
         List<Reason> missing = standby.flatMap(health::missingWrites).stream().toList();
-        
+
         if (!context.ownsClaim()) {
             operation.finish(Answer.of(
                     ExitCode.BUSY, context.claimedBy() + "; for details, run: sfo status " + context.group()));
-        } else if (released && standby.isPresent() && missing.isEmpty() && isConfirmed()) { cede(to); } else if (operation.hasWaited(CONFIRMATION_TIMEOUT)) {
+        } else if (released && standby.isPresent() && missing.isEmpty() && isConfirmed()) {
+            cede(to);
+        } else if (operation.hasWaited(CONFIRMATION_TIMEOUT)) {
             operation.finish(new Answer(
                     ExitCode.NEEDS_ATTENTION,
                     context.self() + " has released group " + context.group() + ", but "

@@ -1,5 +1,4 @@
 package sfo.agent.rules.member.lease;
-import sfo.agent.rules.member.core.Stage;
 
 import java.time.Duration;
 import java.util.Comparator;
@@ -13,6 +12,7 @@ import java.util.stream.Stream;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
+import sfo.agent.rules.member.core.Stage;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.readiness.VoteRules;
 import sfo.protocol.events.GroupEvent;
@@ -78,7 +78,9 @@ public final class LeaseMachine {
     }
 
     private void renew(boolean alone) {
-        if (context.journal().conflict().isPresent() || isStillReleasing() || context.operation().isIn(Stage.Isolated.class)) {
+        if (context.journal().conflict().isPresent()
+                || isStillReleasing()
+                || context.operation().isIn(Stage.Isolated.class)) {
             return;
         }
         OptionalLong confirmedAt = confirmedAt();

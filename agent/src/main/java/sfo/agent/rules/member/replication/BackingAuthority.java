@@ -19,7 +19,8 @@ public record BackingAuthority(Claim stored, boolean member) {
     public static BackingAuthority of(GroupState journal, String self) {
         return journal.definition()
                 .filter(any -> !journal.destroyed())
-                .map(group -> new BackingAuthority(journal.claim(), group.members().contains(self)))
+                .map(group ->
+                        new BackingAuthority(journal.claim(), group.members().contains(self)))
                 .orElse(UNKNOWN);
     }
 

@@ -475,7 +475,9 @@ class ChangeMachineTest {
 
         a.on(new Input.SagaAdjusted("files-1", "another's", AdjustResult.of("")));
         assertThat(a.events()).isEmpty();
-        a.hears(a.standsBy("b")).adjusted("files-1", ""); assertThat(a.events()).containsExactly(new GroupEvent.Defined(6, BARE.under(1), NOON)); assertThat(a.storedBy("b").answer()).isEqualTo(Answer.done("it is so"));
+        a.hears(a.standsBy("b")).adjusted("files-1", "");
+        assertThat(a.events()).containsExactly(new GroupEvent.Defined(6, BARE.under(1), NOON));
+        assertThat(a.storedBy("b").answer()).isEqualTo(Answer.done("it is so"));
         assertThat(a.memory.operation()).isEmpty();
     }
 

@@ -90,7 +90,8 @@ class ChangeReplicationTest {
 
         for (int round = 0; round < 2; round++) {
             assertThat(a.answered()).isEmpty();
-            b.hears(new GroupMessage.Definition("a", "files", a.state.definition().orElseThrow(), A1));
+            b.hears(new GroupMessage.Definition(
+                    "a", "files", a.state.definition().orElseThrow(), A1));
             a.hears(b.sent().get(0).message());
         }
 

@@ -81,7 +81,9 @@ class PlacementChangeTest {
         OneMember b = b(GROUP, Kind.MAINTENANCE_ON, "a").restarted();
         b.hears(b.standsBy("a")).wants(UNDO);
         assertThat(b.answer().reasons()).extracting(Reason::code).containsExactly("IN-MAINTENANCE");
-        b.wants(MovePreparationTest.planned(Kind.MAINTENANCE_OFF, "a", false)).storedBy("a").wants(UNDO);
+        b.wants(MovePreparationTest.planned(Kind.MAINTENANCE_OFF, "a", false))
+                .storedBy("a")
+                .wants(UNDO);
         assertThat(b.told("files-2")).hasSize(1);
     }
 

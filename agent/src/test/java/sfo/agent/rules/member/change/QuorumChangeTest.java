@@ -131,8 +131,11 @@ class QuorumChangeTest {
         assertThat(c.then(11_200, confirms("b", c.both, 11_100)).adjusts()).isPresent();
         c.then(11_300, adjusted(c.last.memory(), ""));
         assertThat(c.now()).isEqualTo(c.both.settled());
-c.then(11_400, new Input.Received(new GroupMessage.DefinitionKept("b", "files", c.now().version(), Optional.empty())));
-assertThat(answer(c.last).exit()).isEqualTo(ExitCode.DONE);
+        c.then(
+                11_400,
+                new Input.Received(
+                        new GroupMessage.DefinitionKept("b", "files", c.now().version(), Optional.empty())));
+        assertThat(answer(c.last).exit()).isEqualTo(ExitCode.DONE);
     }
 
     /**
@@ -271,12 +274,12 @@ assertThat(answer(c.last).exit()).isEqualTo(ExitCode.DONE);
 
         b.wants(replaceA(Optional.of("a burnt down")));
         b.adjusted("files-2", "");
-assertThat(b.state.definition().orElseThrow().members()).containsExactly("c", "b");
+        assertThat(b.state.definition().orElseThrow().members()).containsExactly("c", "b");
         assertThat(b.state.definition().orElseThrow().former()).isEmpty();
         assertThat(b.state.overridden()).contains("a burnt down");
         assertThat(sentTo(b, "c")).isTrue();
         assertThat(sentTo(b, "a")).isFalse();
-assertThat(b.storedBy("c").answer().exit()).isEqualTo(ExitCode.DONE);
+        assertThat(b.storedBy("c").answer().exit()).isEqualTo(ExitCode.DONE);
     }
 
     @Test

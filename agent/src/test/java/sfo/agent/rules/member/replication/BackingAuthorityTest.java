@@ -52,8 +52,11 @@ class BackingAuthorityTest {
         BackingAuthority authority = new BackingAuthority(STORED, member);
         Optional<Claim> claim = claim(generation, owner);
 
-        assertThat(preparations(from, claim)).allMatch(it -> authority.refusal(it).isEmpty() == prepares);
-        assertThat(authority.refusal(new MirrorMessage.DestroyReplica(from, "files", TANK, claim)).isEmpty())
+        assertThat(preparations(from, claim))
+                .allMatch(it -> authority.refusal(it).isEmpty() == prepares);
+        assertThat(authority
+                        .refusal(new MirrorMessage.DestroyReplica(from, "files", TANK, claim))
+                        .isEmpty())
                 .isEqualTo(destroys);
     }
 
