@@ -1,12 +1,13 @@
 /*
  * Makes the system calls of the volume probes, which may hang, on behalf of the agent (sfo.ops.health.ProbeProcess).
  *
- * A request is a letter, a path and a zero byte:
- *   w  Writes and flushes the first block of a file.
+ * A request is a letter, a number, an absolute path and a zero byte:
+ *   w  Writes and flushes a stamp whose index is above the number. Reports the stamp's offset on the disk.
  *   o  Opens a file for writing.
  *   c  Creates a file of one block, and removes it.
  *   a  Tests whether a directory is writable.
  *   s  Reports the free and total blocks, the free and total inodes, and the type of a file system.
+ *   E, X, B, Z  Reads the progress of ext4, XFS, btrfs or ZFS from a disk. The number is the stamp's offset.
  * The reply is one line: "+" and the result, or "-" and the system's error text.
  *
  * No file stays open between requests. The program exits at the end of its input.
@@ -14,7 +15,6 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -22,26 +22,47 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-enum { BLOCK = 4096, RESULT = 128 };
+#include "progress.h"
+
+static int open_file(const char *path, int flags) {
+    return open(path, O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | flags, 0666);
+}
 
 /* Like the functions below, returns 0 or an error number. */
-static int write_zeros(const char *path, int flags, size_t bytes, bool flush) {
-    static const char zeros[BLOCK];
-    int file = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | flags, 0666);
-    if (file < 0) return errno;
-    int error = 0;
-    while (bytes > 0 && !error) {
-        ssize_t written = write(file, zeros, bytes);
-        if (written > 0) bytes -= written;
-        else error = written < 0 ? errno : ENOSPC;
+static int write_block(int file, const char block[BLOCK]) {
+    for (ssize_t done = 0, written; done < BLOCK; done += written) {
+        written = write(file, block + done, BLOCK - done);
+        if (written <= 0) return written < 0 ? errno : ENOSPC;
     }
-    if (!error && flush && fsync(file) != 0) error = errno;
-    if (close(file) != 0 && !error) error = errno;
-    return error;
+    return 0;
+}
+
+static int close_after(int file, int error) {
+    return close(file) != 0 && !error ? errno : error;
+}
+
+static int write_stamp(const char *path, uint64_t least, char result[RESULT]) {
+    int file = open_file(path, O_RDWR);
+    if (file < 0) return errno;
+    /* A named pipe can be opened for reading and writing, although it stores nothing. */
+    if (lseek(file, 0, SEEK_SET) < 0) return close_after(file, ENXIO);
+    char block[BLOCK] = "";
+    next_stamp(file, least, block);
+    int error = write_block(file, block);
+    if (!error && fsync(file) != 0) error = errno;
+    if (!error) snprintf(result, RESULT, "%" PRIu64, disk_offset(file));
+    return close_after(file, error);
+}
+
+static int open_and_close(const char *path) {
+    int file = open_file(path, O_WRONLY);
+    return file < 0 ? errno : close_after(file, 0);
 }
 
 static int create_and_remove(const char *path) {
-    int error = write_zeros(path, O_EXCL, BLOCK, false);
+    static const char zeros[BLOCK];
+    int file = open_file(path, O_WRONLY | O_EXCL);
+    int error = file < 0 ? errno : close_after(file, write_block(file, zeros));
     remove(path); /* Also removes what an earlier agent or a restore has left. */
     return error;
 }
@@ -54,13 +75,14 @@ static int describe_space(const char *path, char result[RESULT]) {
     return 0;
 }
 
-static int serve(char request, const char *path, char result[RESULT]) {
+static int serve(char request, uint64_t number, const char *path, char result[RESULT]) {
     switch (request) {
-    case 'w': return write_zeros(path, 0, BLOCK, true);
-    case 'o': return write_zeros(path, 0, 0, false);
+    case 'w': return write_stamp(path, number, result);
+    case 'o': return open_and_close(path);
     case 'c': return create_and_remove(path);
     case 'a': return access(path, W_OK) == 0 ? 0 : errno;
     case 's': return describe_space(path, result);
+    case 'E': case 'X': case 'B': case 'Z': return read_progress(request, number, path, result);
     default: return EINVAL;
     }
 }
@@ -72,7 +94,9 @@ int main(void) {
     /* An agent that dies in mid-request leaves a truncated path, which must not be written to. */
     while (getdelim(&request, &capacity, '\0', stdin) > 0 && !feof(stdin) && !ferror(stdin)) {
         char result[RESULT] = "";
-        int error = serve(request[0], request + 1, result);
+        char *path;
+        uint64_t number = strtoull(request + 1, &path, 10);
+        int error = serve(request[0], number, path, result);
         printf("%c%s\n", error ? '-' : '+', error ? strerror(error) : result);
         if (fflush(stdout) != 0) return 1;
     }

@@ -1,9 +1,12 @@
 package sfo.ops.api;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeProgress;
 
 /** Finds out whether clients can use a group on this host, and does the parts of a repair that are not plan steps. */
 public interface HealthProbes {
@@ -19,6 +22,20 @@ public interface HealthProbes {
      * @param now whether to probe every volume at once and wait for the result
      */
     List<Fault> check(GroupDefinition group, Optional<String> term, boolean now, Call call) throws HostException;
+
+    /** The progress of each served volume that {@link #check} has last seen acknowledged in this term. Never blocks. */
+    default Map<String, VolumeProgress> progress(String group, String term) {
+        return Map.of();
+    }
+
+    /**
+     * Reads the progress from the local copy of a mirrored volume, which need not be mounted. Writes nothing.
+     *
+     * @param offset see {@link VolumeProgress#offset}
+     */
+    default VolumeProgress readProgress(String group, Volume volume, long offset, Call call) throws HostException {
+        throw new HostException("this host does not record the progress of volume " + volume.name());
+    }
 
     /** Kills a hung daemon of the volume. Throws if the daemon must not be restarted, because its disk has failed. */
     default void killHung(String group, String volume, Call call) throws HostException {}

@@ -21,6 +21,7 @@ import sfo.ops.volume.fs.FileSystemCheck;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeProgress;
 
 /** The health probes of all groups on a Linux host. */
 public final class HostHealth implements HealthProbes {
@@ -34,6 +35,7 @@ public final class HostHealth implements HealthProbes {
      * The probes' dependencies on the host.
      *
      * @param disks returns the device or file of a primary volume, given the group's name and the volume
+     * @param backings returns the local disk below a mirrored volume
      * @param offline the shares and LUNs that were left out when a group's servers were started
      */
     public record Parts(
@@ -42,8 +44,13 @@ public final class HostHealth implements HealthProbes {
             FileSystemCheck checker,
             BiFunction<String, Volume, VolumeHealth> backEnds,
             BiFunction<String, Volume, Path> disks,
+            Backings backings,
             BiFunction<String, String, Path> mountPoints,
             Offline offline) {}
+
+    public interface Backings {
+        Path of(String group, Volume volume, Call call) throws HostException;
+    }
 
     public interface Offline {
         Set<String> of(String group) throws HostException;
@@ -72,6 +79,22 @@ public final class HostHealth implements HealthProbes {
         return List.copyOf(found);
     }
 
+    @Override
+    public Map<String, VolumeProgress> progress(String group, String term) {
+        Map<String, VolumeProgress> found = new LinkedHashMap<>();
+        Optional.ofNullable(groups.get(group))
+                .filter(watched -> watched.term.equals(Optional.of(term)))
+                .ifPresent(watched -> watched.volumes.forEach(
+                        (name, volume) -> volume.probe().progress().ifPresent(it -> found.put(name, it))));
+        return found;
+    }
+
+    @Override
+    public VolumeProgress readProgress(String group, Volume volume, long offset, Call call) throws HostException {
+        return new DiskProgress(volume.fileSystem(), parts.backings.of(group, volume, call))
+                .read(parts.exec, offset, call);
+    }
+
     private Watched watch(GroupDefinition group, Optional<String> term, Optional<Watched> last) {
         Map<String, VolumeWatch> volumes = new LinkedHashMap<>();
         for (Volume volume : group.volumes()) {
@@ -82,7 +105,11 @@ public final class HostHealth implements HealthProbes {
                             volume,
                             parts.mountPoints.apply(group.name(), volume.name()),
                             group.shares(),
-                            parts.backEnds.apply(group.name(), volume)));
+                            parts.backEnds.apply(group.name(), volume),
+                            Optional.of(volume)
+                                    .filter(it -> term.isPresent() && it.kind().mirrorsBlocks())
+                                    .map(it ->
+                                            new DiskProgress(it.fileSystem(), parts.disks.apply(group.name(), it)))));
         }
         volumes.forEach((name, volume) -> {
             // A restarted agent does not know when the disks were last used, so it assumes that they have spun down.

@@ -5,10 +5,11 @@ import java.util.Set;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.health.ProbeProcess.Reply;
 import sfo.ops.health.ProbeProcess.Request;
 import sfo.ops.volume.fs.Mounts;
 
-/** The file {@code .sfo/health}. A restore may delete it or its directory, or put anything in its place. */
+/** The file {@code .sfo/progress}. A restore may delete it or its directory, or put anything in its place. */
 record ProbeFile(Exec exec, ProbeProcess process, Path point) {
     private static final Set<String> ABOUT_PATH = Set.of(
             "No such file or directory",
@@ -25,19 +26,19 @@ record ProbeFile(Exec exec, ProbeProcess process, Path point) {
     }
 
     Path path() {
-        return point.resolve(".sfo/health");
+        return point.resolve(".sfo/progress");
     }
 
-    /** Writes and flushes one block, and returns the system's error text, or an empty string. */
-    String write(Call call) throws HostException {
-        String cause = process.ask(Request.WRITE, path()).error();
-        if (!isAboutPath(cause) || Mounts.at(point).isEmpty()) {
-            return cause;
+    /** Writes and flushes a stamp with an index above {@code least}. The result is the stamp's offset on the disk. */
+    Reply write(long least, Call call) throws HostException {
+        Reply reply = process.ask(Request.WRITE, least, path());
+        if (!isAboutPath(reply.error()) || Mounts.at(point).isEmpty()) {
+            return reply;
         }
         // Ignore the exit codes, because the second write shows whether the path was repaired.
         exec.run(call, "mkdir", "--mode=700", point.resolve(".sfo").toString());
         exec.run(call, "rm", "-fd", path().toString());
-        return process.ask(Request.WRITE, path()).error();
+        return process.ask(Request.WRITE, least, path());
     }
 
     /** Opens the file for writing. Opening does not wake the disk, but it blocks if the file system is frozen. */

@@ -33,17 +33,29 @@ final class ProbeProcess {
         OPEN('o'),
         CREATE('c'),
         ACCESS('a'),
-        SPACE('s');
+        SPACE('s'),
+        READ_EXT4('E'),
+        READ_XFS('X'),
+        READ_BTRFS('B'),
+        READ_ZFS('Z');
 
         private final char letter;
 
         Request(char letter) {
             this.letter = letter;
         }
+
+        String text(long number, Path path) {
+            return letter + Long.toString(number) + path.toAbsolutePath() + '\0';
+        }
     }
 
     /** @param error the system's error text; empty after a success */
     record Reply(String result, String error) {
+        static Reply of(String line) {
+            return line.startsWith("+") ? new Reply(line.substring(1), "") : new Reply("", line.substring(1));
+        }
+
         boolean ok() {
             return error.isEmpty();
         }
@@ -51,14 +63,11 @@ final class ProbeProcess {
 
     private record Child(Streaming process, BufferedReader replies) {
         /** Sends a request and returns the reply; empty if the process has ended. */
-        Optional<Reply> ask(Request request, Path path) {
+        Optional<Reply> ask(Request request, long number, Path path) {
             try {
-                process.input().write((request.letter + path.toString() + '\0').getBytes(StandardCharsets.UTF_8));
+                process.input().write(request.text(number, path).getBytes(StandardCharsets.UTF_8));
                 process.input().flush();
-                return Optional.ofNullable(replies.readLine())
-                        .map(line -> line.startsWith("+")
-                                ? new Reply(line.substring(1), "")
-                                : new Reply("", line.substring(1)));
+                return Optional.ofNullable(replies.readLine()).map(Reply::of);
             } catch (IOException ended) {
                 return Optional.empty();
             }
@@ -76,21 +85,25 @@ final class ProbeProcess {
         this.linger = linger;
     }
 
+    Reply ask(Request request, Path path) throws HostException {
+        return ask(request, 0, path);
+    }
+
     /**
      * Sends a request, starting the process if necessary. There is no time limit, because a mirror may hold back a
      * write indefinitely.
      */
-    Reply ask(Request request, Path path) throws HostException {
+    Reply ask(Request request, long number, Path path) throws HostException {
         lock.lock();
         try {
             used = true;
             // Replace a process that was killed between two probes, so that its death is not reported as a volume
             // fault.
-            if (child == null || child.ask(Request.ACCESS, ROOT).isEmpty()) {
+            if (child == null || child.ask(Request.ACCESS, 0, ROOT).isEmpty()) {
                 child = start();
             }
             // The request itself is never repeated, because the process may have been killed to free the volume.
-            return child.ask(request, path).orElse(new Reply("", "the probe was killed"));
+            return child.ask(request, number, path).orElse(new Reply("", "the probe was killed"));
         } finally {
             lock.unlock();
         }

@@ -36,13 +36,21 @@ final class VolumeWatch {
     private final Volume volume;
     private final Path point;
     private final List<Path> shares;
+    private final Optional<DiskProgress> progress;
     private volatile WriteProbe probe;
     /** The fault that the last check of the unmounted volume found, if any. */
     private volatile Optional<Fault> checked = Optional.empty();
 
     private boolean cutOff;
 
-    VolumeWatch(Exec exec, Volume volume, Path point, List<Share> shares, VolumeHealth below) {
+    VolumeWatch(
+            Exec exec,
+            Volume volume,
+            Path point,
+            List<Share> shares,
+            VolumeHealth below,
+            Optional<DiskProgress> progress) {
+        this.progress = progress;
         this.exec = exec;
         this.volume = volume;
         this.point = point;
@@ -52,7 +60,7 @@ final class VolumeWatch {
                 .map(share -> point.resolve(share.directory()))
                 .distinct()
                 .toList();
-        this.probe = new WriteProbe(exec, point, this.shares);
+        this.probe = new WriteProbe(exec, point, this.shares, progress);
     }
 
     WriteProbe probe() {
@@ -60,7 +68,7 @@ final class VolumeWatch {
     }
 
     void onRepaired() {
-        probe = new WriteProbe(exec, point, shares);
+        probe = new WriteProbe(exec, point, shares, progress);
     }
 
     /** The volume's current faults. A partly working volume may have several. */

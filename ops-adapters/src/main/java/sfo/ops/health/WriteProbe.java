@@ -9,12 +9,14 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Probe;
 import sfo.ops.exec.ProcFs;
+import sfo.ops.health.ProbeProcess.Reply;
 import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.fs.Mounts;
 import sfo.protocol.model.Timings;
+import sfo.protocol.model.VolumeProgress;
 
 /**
- * Writes and flushes one block of a mounted volume. The write runs in a child process, because the agent could not be
+ * Writes and flushes one block of a mounted volume, which also advances its progress (ADR 0016). The write runs in a child process, because the agent could not be
  * restarted if one of its own threads were blocked on a hung volume.
  */
 final class WriteProbe {
@@ -26,12 +28,15 @@ final class WriteProbe {
     /** The time limit of a probe. It is effectively unlimited, because a mirror may hold back a write indefinitely. */
     private static final Duration LIMIT = Duration.ofDays(365);
 
-    /** Only one run in this many creates a file and inspects every share. */
-    private static final int CREATE_EVERY = 3;
+    /** The interval between runs that also create a file and inspect every share. */
+    private static final Duration THOROUGH_INTERVAL = Duration.ofMillis(8_700);
+    /** The interval between writes while clients use the volume, so that its progress follows their writes closely. */
+    private static final Duration BUSY_INTERVAL = Duration.ofMillis(900);
 
     private final ProbeFile file;
     private final FileCreation creation;
     private final Path point;
+    private final Optional<DiskProgress> disk;
     private final Probe<String> probe = new Probe<>("");
     private final IdleDisk idle = new IdleDisk(System.nanoTime());
     private volatile Optional<Path> device = Optional.empty();
@@ -40,12 +45,20 @@ final class WriteProbe {
     /** When the last write ended, or else when the volume was mounted. */
     private volatile long awakeAt = System.nanoTime();
 
-    private long runs;
+    /** The volume's I/O counter after the last write. */
+    private volatile long writtenAt;
+
+    private volatile Optional<VolumeProgress> progress = Optional.empty();
+    private long thoroughAt = System.nanoTime();
     private BlockStat previous = BlockStat.NONE;
     private long progressAt = System.nanoTime();
 
-    /** @param shares the directories in which clients may create files */
-    WriteProbe(Exec exec, Path point, List<Path> shares) {
+    /**
+     * @param shares the directories in which clients may create files
+     * @param disk empty for a volume without a block mirror
+     */
+    WriteProbe(Exec exec, Path point, List<Path> shares, Optional<DiskProgress> disk) {
+        this.disk = disk;
         ProbeProcess process = new ProbeProcess(exec, ProbeProcess.LINGER);
         this.file = new ProbeFile(exec, process, point);
         this.creation = new FileCreation(process, point, shares);
@@ -55,7 +68,8 @@ final class WriteProbe {
     /** @param now whether to write at once, even to an idle volume */
     void start(Duration interval, boolean now) {
         boolean urgent = now || !probe.result().isEmpty();
-        probe.start(urgent ? Duration.ZERO : interval, () -> {
+        boolean busy = disk.isPresent() && !mayBeAsleep() && stat().isPresent() && counter() != writtenAt;
+        probe.start(urgent ? Duration.ZERO : busy ? BUSY_INTERVAL : interval, () -> {
             try {
                 return run(urgent);
             } finally {
@@ -90,6 +104,11 @@ final class WriteProbe {
     String error() {
         String cause = probe.result();
         return ProbeFile.isAboutPath(cause) ? "" : cause;
+    }
+
+    /** The newest progress that the mirror has acknowledged. */
+    Optional<VolumeProgress> progress() {
+        return progress;
     }
 
     /** Why the probe's own file cannot be used. */
@@ -165,7 +184,10 @@ final class WriteProbe {
             if (mount.get().readOnly()) {
                 return "its file system is read-only, after an error or a remount";
             }
-            boolean thorough = urgent || obstacle.isPresent() || runs++ % CREATE_EVERY == 0;
+            boolean thorough = urgent || obstacle.isPresent() || System.nanoTime() - thoroughAt >= 0;
+            if (thorough) {
+                thoroughAt = System.nanoTime() + THOROUGH_INTERVAL.toNanos();
+            }
             return write(idle.isInUse(counter(), System.nanoTime()) || urgent, thorough && cover.isEmpty());
         } catch (HostException e) {
             throw new IllegalStateException(e.getMessage(), e); // This failure is no evidence of a fault in the volume.
@@ -185,7 +207,7 @@ final class WriteProbe {
 
     private String write(boolean awake, boolean thorough) throws HostException {
         Call call = Call.within(LIMIT);
-        String cause = awake ? file.write(call) : thorough ? file.open() : "";
+        String cause = awake ? stamp(call) : thorough ? file.open() : "";
         // A full volume counts as working: it needs no repair, and the standby's replica is just as full.
         boolean works = cause.isEmpty() || cause.startsWith("No space left") || cause.contains("quota exceeded");
         if (thorough && (works || ProbeFile.isAboutPath(cause))) {
@@ -194,9 +216,33 @@ final class WriteProbe {
         }
         if (awake) {
             awakeAt = System.nanoTime();
-            idle.onProbed(counter(), awakeAt);
+            writtenAt = counter();
+            idle.onProbed(writtenAt, awakeAt);
         }
         return works ? "" : cause;
+    }
+
+    /**
+     * Writes the probe's block, and notes the progress as it is read from the disk. A file system's own count is read before
+     * the write, because only the flush proves that the replica has it too.
+     */
+    private String stamp(Call call) throws HostException {
+        Optional<VolumeProgress> counted = read(disk.filter(it -> !it.isStamped()), 0);
+        Reply written = file.write(progress.map(VolumeProgress::index).orElse(0L), call);
+        if (written.ok()) {
+            long offset = Long.parseUnsignedLong(written.result());
+            Optional<VolumeProgress> stamped = read(disk.filter(DiskProgress::isStamped), offset);
+            progress = counted.or(() -> stamped).or(() -> progress);
+        }
+        return written.error();
+    }
+
+    /** Empty after a read error, which the back end's own health checks report. */
+    private Optional<VolumeProgress> read(Optional<DiskProgress> from, long offset) throws HostException {
+        return from.isEmpty()
+                ? Optional.empty()
+                : Optional.of(DiskProgress.parse(from.get().ask(file.process(), offset), offset))
+                        .filter(found -> found.index() > 0);
     }
 
     private long counter() {

@@ -204,6 +204,7 @@ public final class LinuxHost implements Host, AutoCloseable {
                 checker,
                 mirror::health,
                 mirror::disk,
+                mirror::backing,
                 this::mountPoint,
                 offline::withheld));
         RunningRestores siteRestores = new RunningRestores(exec, settings.run().resolve("site-restores"));

@@ -137,6 +137,14 @@ public final class VolumeBackEnds implements Mirror {
         return backEnd(volume).disk().apply(group);
     }
 
+    /** The local file or device below a volume with a block mirror. */
+    public Path backing(String group, Volume volume, Call call) throws HostException {
+        Volume running = running(group, volume);
+        return running.drbd().isPresent()
+                ? drbd.backing(group, running, call)
+                : own.backing(group, running).path();
+    }
+
     /**
      * The definition under which the volume runs on this appliance. During an engine conversion, it differs from the
      * group's definition.

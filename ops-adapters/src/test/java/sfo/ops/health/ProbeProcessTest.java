@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -31,7 +32,8 @@ class ProbeProcessTest extends Sandbox {
     void allProbesOfAVolumeShareOneProcessThatDoesNotKeepItBusy() throws Exception {
         Path point = mountNew("mnt", "ext4", 32);
         Files.createDirectory(point.resolve(".sfo"));
-        WriteProbe probe = new WriteProbe(recording, point, List.of(Files.createDirectory(point.resolve("ä b\nc"))));
+        WriteProbe probe = new WriteProbe(
+                recording, point, List.of(Files.createDirectory(point.resolve("ä b\nc"))), Optional.empty());
 
         for (int round = 0; round < 10; round++) {
             probe.start(Duration.ZERO, true);

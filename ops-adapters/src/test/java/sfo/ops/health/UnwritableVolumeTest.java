@@ -31,7 +31,8 @@ class UnwritableVolumeTest extends Sandbox {
         onVolume("mkdir .sfo data");
         Volume volume = Samples.volume("tank", 128 << 20, Volume.FileSystem.EXT4);
         Share share = Samples.guestShare("s", 1, "", Map.of());
-        VolumeWatch watch = new VolumeWatch(EXEC, volume, point(), List.of(share), (symptom, call) -> Optional.empty());
+        VolumeWatch watch = new VolumeWatch(
+                EXEC, volume, point(), List.of(share), (symptom, call) -> Optional.empty(), Optional.empty());
         assertThat(probe(watch)).isEmpty();
         return watch;
     }
@@ -82,23 +83,23 @@ class UnwritableVolumeTest extends Sandbox {
     @ValueSource(
             strings = {
                 "rmdir .sfo",
-                "ln -s ../data/kept .sfo/health",
-                "mkdir .sfo/health",
-                "mkfifo .sfo/health",
+                "ln -s ../data/kept .sfo/progress",
+                "mkdir .sfo/progress",
+                "mkfifo .sfo/progress",
                 "ln -s ../data/kept .sfo/health.new"
             })
     void survivesARestoreOverItsFile(String restore) throws Exception {
         VolumeWatch watch = serve("ext4");
-        onVolume("echo kept >data/kept; rm .sfo/health; " + restore);
+        onVolume("echo kept >data/kept; rm .sfo/progress; " + restore);
         assertThat(probe(watch)).isEmpty();
-        assertThat(point().resolve(".sfo/health")).hasSize(4096);
+        assertThat(point().resolve(".sfo/progress")).hasSize(4096);
         assertThat(point().resolve("data/kept")).hasContent("kept");
     }
 
     @Test
     void anImmutableProbeFileIsNoOutage() throws Exception {
         VolumeWatch watch = serve("ext4");
-        onVolume("chattr +i .sfo/health");
+        onVolume("chattr +i .sfo/progress");
         assertThat(probe(watch)).extracting(Fault::kind).containsExactly(Fault.Kind.UNKNOWN);
     }
 }

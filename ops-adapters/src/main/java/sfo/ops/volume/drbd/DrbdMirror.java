@@ -329,6 +329,11 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         return WireGuardDevice.lacks().isEmpty();
     }
 
+    /** The local disk below the volume's resource, which need not be up. */
+    public Path backing(String group, Volume volume, Call call) throws HostException {
+        return side(group, volume.name()).disk.device(volume, call);
+    }
+
     /** The volume's DRBD device; empty if it is not a DRBD volume. */
     public Optional<Path> disk(String group, String volume) {
         DrbdVolume side = sides.get(group + "/" + volume);

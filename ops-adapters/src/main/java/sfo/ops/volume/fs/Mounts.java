@@ -134,7 +134,9 @@ public final class Mounts {
             // Bind-mount a subvolume or dataset. Use noatime so that reads do not change it.
             exec.need(call, "mount", "--bind", "-o", "noatime", disk.toString(), point.toString());
         } else {
-            String options = "noatime" + (copy && type == Volume.FileSystem.XFS ? ",nouuid" : "");
+            // The progress of btrfs is its count of commits (ADR 0016), so commit as often as ext4 and ZFS do.
+            String options = "noatime" + (copy && type == Volume.FileSystem.XFS ? ",nouuid" : "")
+                    + (type == Volume.FileSystem.BTRFS ? ",commit=5" : "");
             mountBlocks(exec, disk, type, options, point, call.whileProgressing(() -> transferred(disk)));
         }
         if (at(point).isEmpty()) {
