@@ -96,7 +96,10 @@ public final class DefinitionReceiver {
      */
     private void overrule(GroupMessage.Definition other) {
         boolean older = other.definition().generation() <= context.claim().generation();
-        if (older && context.operation().isEmpty() && !context.journal().abstains()) {
+        // Two owners of one generation would overrule each other for ever.
+        boolean entitled =
+                !context.journal().abstains() && context.journal().conflict().isEmpty();
+        if (older && entitled && context.operation().isEmpty()) {
             context.warn("group " + context.group() + ": overruling the definition of " + other.from()
                     + ", which differs from the one served here in [" + differences(other) + "]");
             context.define(context.definition().above(other.definition().version()));
