@@ -71,6 +71,9 @@ final class EffectRunner {
             .on(MemberEffect.OpenTargets.class, EffectRunner::openTargets)
             .on(MemberEffect.InspectMounts.class, EffectRunner::inspectMounts)
             .on(MemberEffect.CheckHealth.class, (r, e) -> r.health.poll(e))
+            .on(MemberEffect.ReadProgress.class, (r, e) -> r.progress.read(e, r.comesIn))
+            .on(MemberEffect.StoreProgress.class, (r, e) -> r.progress.store(e.progress()))
+            .on(MemberEffect.PublishCopies.class, (r, e) -> r.tellMirrors(new MirrorInput.Copies(e.copies())))
             .on(MemberEffect.MakeRoom.class, (r, e) -> r.around.reserve().free())
             .on(MemberEffect.AskClaims.class, EffectRunner::askClaims)
             .on(MemberEffect.ReadSaga.class, EffectRunner::readSaga)
@@ -105,6 +108,7 @@ final class EffectRunner {
     private final Supplier<Memory> memory;
     private final Assessor assessor;
     private final HealthPoller health;
+    private final ProgressKeeper progress;
 
     /** The newest lease renewal that is waiting to run. Renewals synchronize on this field to stay in order. */
     private final AtomicReference<MemberEffect.@Nullable PassUntil> renewal = new AtomicReference<>();
@@ -120,6 +124,7 @@ final class EffectRunner {
             ActorRef<Mirrors.Command> mirrors,
             SagaChildren sagas,
             PendingRequests operators,
+            ProgressKeeper progress,
             Supplier<Memory> memory,
             Consumer<Input> comesIn,
             BiConsumer<Input, Duration> timer) {
@@ -129,6 +134,7 @@ final class EffectRunner {
         this.mirrors = mirrors;
         this.sagas = sagas;
         this.operators = operators;
+        this.progress = progress;
         this.memory = memory;
         this.comesIn = comesIn;
         this.assessor = new Assessor(around);

@@ -134,7 +134,9 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                         .collect(Collectors.toMap(
                                 Settings.Peer::appliance,
                                 peer -> peer.fence().orElseThrow().agent())));
-        this.memory = Memory.fresh(System.nanoTime());
+        // Load the progress now, because the first heartbeat may already confirm a claim.
+        ProgressKeeper progress = new ProgressKeeper(group, around);
+        this.memory = Memory.fresh(progress.load(), System.nanoTime());
         this.sagas = new SagaChildren(context, around, context.messageAdapter(Told.class, SagaTold::new));
         this.effects = new EffectRunner(
                 me,
@@ -142,6 +144,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 mirrorKeeper,
                 sagas,
                 operators,
+                progress,
                 () -> memory,
                 input -> context.getSelf().tell(new In(input)),
                 (input, delay) -> timers.startSingleTimer(input, new In(input), delay));

@@ -2,6 +2,7 @@ package sfo.agent.group;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -10,6 +11,7 @@ import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.ops.api.Call;
 import sfo.protocol.model.Fault;
+import sfo.protocol.model.VolumeProgress;
 
 /** Runs one group's health checks off the actor's thread, one at a time, so that a stuck check blocks only one thread. */
 final class HealthPoller {
@@ -48,7 +50,14 @@ final class HealthPoller {
         return check.copy()
                 .completeOnTimeout(unknown("they did not end in time"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(e -> unknown(Failures.why(e)))
-                .whenComplete((faults, never) -> results.accept(new Input.HealthChecked(request.term(), faults)));
+                .whenComplete((faults, never) ->
+                        results.accept(new Input.HealthChecked(request.term(), faults, progress(request))));
+    }
+
+    private Map<String, VolumeProgress> progress(MemberEffect.CheckHealth request) {
+        return request.term()
+                .map(term -> around.host().health().progress(request.group().name(), term))
+                .orElse(Map.of());
     }
 
     private static List<Fault> unknown(String why) {

@@ -16,6 +16,7 @@ import sfo.agent.rules.member.core.Link;
 import sfo.agent.rules.member.replication.MirrorInput;
 import sfo.agent.rules.member.replication.MirrorTask;
 import sfo.agent.rules.member.replication.ReplicationMachine;
+import sfo.agent.rules.progress.ProgressRules;
 import sfo.agent.runtime.KeepAlive;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -64,7 +65,15 @@ final class MirrorTasks {
     }
 
     private MirrorInput open(String group, MirrorTask.Open task) throws HostException {
-        Optional<String> refusal = task.refusal(mirror().state(group, task.volume(), call()));
+        ProgressRules.Overwrite decision = task.decide(mirror().state(group, task.volume(), call()));
+        if (decision.distrusts()) {
+            mirror().distrustReplica(
+                            group,
+                            task.volume(),
+                            decision.order() == ProgressRules.Order.AHEAD,
+                            onReplica(group, task.volume()));
+        }
+        Optional<String> refusal = decision.refusal();
         return refusal.isPresent()
                 ? new MirrorInput.TaskEnded(task, refusal.get())
                 : new MirrorInput.TargetOpened(

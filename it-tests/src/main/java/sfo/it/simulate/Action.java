@@ -97,7 +97,10 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         /**
          * Delays messages from {@code node} to {@code other} by {@code number} seconds, until the networks are healed.
          */
-        DELAY
+        DELAY,
+        BACK_UP,
+        /** Cuts the power, and restores the {@link Restores.Part} that {@code number} selects from the backup. */
+        RESTORE
     }
 
     private static final Set<Kind> COMMANDS = Set.of(
@@ -601,6 +604,7 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
                                         Kind.CHANGE_TERMS,
                                         Kind.CHANGE_UNITS,
                                         Kind.AILMENT,
+                                        Kind.RESTORE,
                                         Kind.DELAY,
                                         Kind.CHANGE_MEMBERS,
                                         Kind.CHANGE_INTERFACE,

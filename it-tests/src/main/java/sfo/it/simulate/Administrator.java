@@ -27,6 +27,11 @@ import sfo.protocol.model.ReasonCode;
 final class Administrator {
     private static final long ANSWER_LIMIT = 200_000;
     private static final Pattern SUGGESTION = Pattern.compile("(?:\\bon ([a-z]),? )?run: sfo ([^;\\n]+)");
+    /** The advice of an active appliance that cannot serve, and cannot hand the group over either. */
+    private static final Pattern STEP_ASIDE = Pattern.compile("power ([a-z]) off, and on [a-z] run: sfo check \\w+");
+
+    /** Stands for switching an appliance off. */
+    static final String POWER_OFF = "(power off)";
     /**
      * Suggested commands that are skipped: read-only commands, and backup and disk commands, which the simulator does
      * not model.
@@ -123,6 +128,7 @@ final class Administrator {
                         Stream.of(text),
                         reasons.stream().filter(ABOUT_REDUNDANCY.negate()).map(Reason::mend))
                 .filter(line -> !line.startsWith("after correcting"))
+                .map(line -> STEP_ASIDE.matcher(line).replaceAll("on $1 run: sfo " + POWER_OFF))
                 .flatMap(line -> SUGGESTION.matcher(line).results())
                 .map(match -> new Command(match.group(1) == null ? shownOn : group.on(match.group(1)), match.group(2)))
                 .filter(command -> command.on().node.answers()
@@ -152,7 +158,7 @@ final class Administrator {
         return switch (args.get(0)) {
             case "check" -> new OperatorRequest.Check();
             case "resolve" -> new OperatorRequest.Resolve(Node.ROOT);
-            case "resume" -> new OperatorRequest.Resume(Node.ROOT, List.of(), override);
+            case "resume" -> new OperatorRequest.Resume(Node.ROOT, List.of(), override, false, loss);
             case "failover" ->
                 new OperatorRequest.Failover(
                         new Requests.Failover(

@@ -32,6 +32,7 @@ final class Group {
     final World world;
     final int number;
     final Mirror mirror;
+    final Restores restores = new Restores(this);
     final GrantedVotes votes = new GrantedVotes();
     final AcknowledgedChanges changes = new AcknowledgedChanges();
     private final GroupDefinition initial;
@@ -248,6 +249,9 @@ final class Group {
                 int record = ++lastRecord;
                 boolean written = !participant.faults.failsClients() && mirror.write(participant, record);
                 servedAt = written ? world.now() : servedAt;
+                if (written) {
+                    restores.onAcknowledged(record);
+                }
                 if (written && !isExemptFromI4(participant)) {
                     acknowledged.addAll(window.guaranteed(participant, record));
                 }
@@ -370,6 +374,12 @@ final class Group {
 
     private List<String> namesOf(Predicate<Participant> which) {
         return participants().filter(which).map(participant -> participant.name).toList();
+    }
+
+    /** Stops expecting the writes that a restore has removed from their only copy. */
+    void forgetWritesWithoutCopy() {
+        acknowledged.removeIf(
+                record -> participants().noneMatch(participant -> participant.copy.data.contains(record)));
     }
 
     /** Stops expecting the acknowledged writes that {@code holder} lacks. */

@@ -88,6 +88,10 @@ final class GuidedRecovery {
 
     private void follow(Command command) {
         Participant on = command.on();
+        if (command.line().equals(Administrator.POWER_OFF)) {
+            on.node.breakDown();
+            return;
+        }
         if (on.waits().equals(Optional.of(WaitReason.FAILED_ROLLBACK))) {
             on.node.powerCut(); // The remedy for a failed rollback starts with a reboot.
             on.node.powerOn();

@@ -70,7 +70,7 @@ final class HealthFaults {
     void check(MemberEffect.CheckHealth request, Runnable then) {
         participant.node.later(world.randomInt(200), () -> {
             participant.take(new Input.HealthChecked(
-                    request.term(), faults(request.term().isPresent())));
+                    request.term(), faults(request.term().isPresent()), participant.progress.probe()));
             then.run();
         });
     }

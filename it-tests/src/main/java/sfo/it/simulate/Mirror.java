@@ -204,6 +204,15 @@ final class Mirror {
         return "";
     }
 
+    void distrust(Participant replica, boolean ahead) {
+        group.restores.onDistrusted(replica);
+        if (ahead) {
+            close(replica);
+            replica.copy.setSync(Sync.SOLO, replica.node.wall());
+            replica.copy.written = true;
+        }
+    }
+
     String dial(Participant primary, MirrorMessage.TargetOpened opened) {
         Participant replica = group.on(opened.from());
         if (!isStandalone(primary, opened.claim()) || !reaches(primary, replica, opened.target())) {
@@ -221,6 +230,7 @@ final class Mirror {
                 || !primary.copy.connectingTo.equals(copy.export)) {
             return "the primary is not connected";
         }
+        group.restores.checkOverwrite(replica, primary, request.claim());
         copy.link = copy.export;
         copy.peer = primary.name;
         copy.written = false;

@@ -862,6 +862,7 @@ enum Mutation {
         return new Memory(
                 m.liveness(),
                 replicas,
+                m.progress(),
                 m.vote(),
                 lease,
                 m.extensions(),

@@ -84,6 +84,7 @@ final class Participant {
     final Host host;
     final Replication replication;
     final HealthFaults faults;
+    final Progress progress;
     private final Drills drills;
 
     /** The state in the journal. */
@@ -134,6 +135,7 @@ final class Participant {
         this.host = new Host(this);
         this.replication = new Replication(this);
         this.faults = new HealthFaults(this);
+        this.progress = new Progress(this);
         this.drills = new Drills(this);
         this.me = member("");
         if (world.spares) {
@@ -318,11 +320,21 @@ final class Participant {
                 && state.abstained().isPresent()
                 && !memory.resume().lastFailure().isEmpty();
         Map<WaitReason, Boolean> causes = Map.of(
-                WaitReason.FAILED_ROLLBACK, stuck,
-                WaitReason.LOST_JOURNAL, lostJournal,
-                WaitReason.SPLIT_BRAIN, alone,
-                WaitReason.CONFLICTING_CLAIMS, state.conflict().isPresent(),
-                WaitReason.UNDECIDED_HANDOVER, memory.giver().undecided().isPresent());
+                WaitReason.FAILED_ROLLBACK,
+                stuck,
+                WaitReason.LOST_JOURNAL,
+                lostJournal,
+                WaitReason.SPLIT_BRAIN,
+                alone,
+                WaitReason.OUTDATED_COPY,
+                standing() == Standing.UNCONFIRMED
+                        && !memory.progress()
+                                .outdated(memory.replicas().states())
+                                .isEmpty(),
+                WaitReason.CONFLICTING_CLAIMS,
+                state.conflict().isPresent(),
+                WaitReason.UNDECIDED_HANDOVER,
+                memory.giver().undecided().isPresent());
         return Stream.of(WaitReason.values())
                 .filter(cause -> causes.getOrDefault(cause, false))
                 .findFirst();
@@ -343,6 +355,22 @@ final class Participant {
         failedUnder = Optional.empty();
         sagaLogs.clear();
         group.changes.forget();
+        group.changed();
+    }
+
+    /** A copy of what the journal stores. */
+    record Journal(GroupState state, Map<String, List<SagaEvent>> sagas) {}
+
+    Journal journal() {
+        Map<String, List<SagaEvent>> logs = new HashMap<>();
+        sagaLogs.forEach((id, log) -> logs.put(id, List.copyOf(log)));
+        return new Journal(stored, logs);
+    }
+
+    void restore(Journal backup) {
+        loseJournal();
+        stored = backup.state();
+        backup.sagas().forEach((id, log) -> sagaLogs.put(id, new ArrayList<>(log)));
         group.changed();
     }
 
@@ -384,7 +412,7 @@ final class Participant {
         replication.agentStarts();
         me = member(world.freshId() + ":");
         state = stored;
-        memory = Memory.fresh(node.nanos());
+        memory = Memory.fresh(progress.file, node.nanos());
         updateBackups();
         take(new Input.JournalRead());
         node.laterEvenIfFrozen(world.randomInt(1_000), this::tick);
@@ -593,6 +621,14 @@ final class Participant {
                             group.hasVolume() ? group.mirror.offer(this, a.offer()) : "")));
         } else if (effect instanceof MemberEffect.CheckHealth a && world.healthFaults) {
             faults.check(a, () -> {});
+        } else if (effect instanceof MemberEffect.CheckHealth a && world.progress) {
+            take(new Input.HealthChecked(a.term(), List.of(), progress.probe()));
+        } else if (effect instanceof MemberEffect.ReadProgress a) {
+            progress.read(a);
+        } else if (effect instanceof MemberEffect.StoreProgress a) {
+            progress.store(a);
+        } else if (effect instanceof MemberEffect.PublishCopies a) {
+            progress.publish(a);
         } else if (effect instanceof MemberEffect.InspectMounts a && world.healthFaults) {
             faults.check(a.health(), () -> take(new Input.MountsInspected(a.requestId(), List.of())));
         } else if (effect instanceof MemberEffect.InspectMounts a) {

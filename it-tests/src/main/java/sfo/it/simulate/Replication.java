@@ -10,6 +10,7 @@ import sfo.agent.rules.member.replication.MirrorInput;
 import sfo.agent.rules.member.replication.MirrorTask;
 import sfo.agent.rules.member.replication.ReplicationMachine;
 import sfo.agent.rules.member.replication.ReplicationMemory;
+import sfo.agent.rules.progress.ProgressRules;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Target;
 import sfo.protocol.peer.MirrorMessage;
@@ -135,7 +136,11 @@ final class Replication {
     }
 
     private void open(MirrorTask.Open task) {
-        String error = task.refusal(state()).orElseGet(() -> mirror().open(participant, task.request()));
+        ProgressRules.Overwrite decision = task.decide(state());
+        if (decision.distrusts()) {
+            mirror().distrust(participant, decision.order() == ProgressRules.Order.AHEAD);
+        }
+        String error = decision.refusal().orElseGet(() -> mirror().open(participant, task.request()));
         if (error.isEmpty()) {
             take(new MirrorInput.TargetOpened(
                     task, new Target(Group.VOLUME, "10.78.0.1", 10_900, participant.copy.export)));

@@ -33,7 +33,9 @@ public final class Simulate implements Callable<Integer> {
                     + " on, leases are short too. From " + World.FIRST_WITH_DELAYED_VOTES
                     + " on, votes are delayed. From " + World.FIRST_WITH_ADMINISTRATOR
                     + " on, appliances stay off and an administrator follows the advice. From "
-                    + World.FIRST_WITH_ORDERLY_STOPS + " on, agents and systems stop in order")
+                    + World.FIRST_WITH_ORDERLY_STOPS + " on, agents and systems stop in order. From "
+                    + World.FIRST_WITH_PROGRESS
+                    + " on, volumes record their progress, and appliances are restored from backups")
     private long seed = System.nanoTime() & 0xffffff;
 
     @Option(

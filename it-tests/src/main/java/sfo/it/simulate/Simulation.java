@@ -74,6 +74,13 @@ final class Simulation {
 
     static Result run(Rules rules, long seed) {
         long base = World.baseOf(seed);
+        if (World.restores(seed)) {
+            Random random = new Random(new SplittableRandom(seed).nextLong());
+            int members = membersWithHealthFaults(base);
+            int nodes = World.appliances(base, members);
+            List<Action> faults = withoutJudgementCalls(random, nodes, members, 1 + random.nextInt(2));
+            return run(rules, seed, members, Restores.added(random, faults, nodes));
+        }
         Schedule schedule = seed >= World.FIRST_WITH_DELAYED_VOTES && seed < World.FIRST_WITH_ADMINISTRATOR
                 ? new Schedule(DelayedVotes.VOTERS, DelayedVotes.schedule(new Random(seed)))
                 : schedule(base);
@@ -139,14 +146,22 @@ final class Simulation {
 
     /** A schedule with health faults. Commands that could excuse a lost write are replaced by moves. */
     private static Schedule withHealthFaults(long seed, Random random) {
-        int members = World.hasWitness(seed) || !World.isAutomatic(seed) ? 2 : 3;
-        int nodes = World.appliances(seed, members);
-        List<Action> actions = Action.randomSchedule(random, nodes, 1 + random.nextInt(6)).stream()
+        int members = membersWithHealthFaults(seed);
+        List<Action> actions =
+                withoutJudgementCalls(random, World.appliances(seed, members), members, 1 + random.nextInt(6));
+        return new Schedule(members, Action.withHealthFaults(random, actions, members));
+    }
+
+    private static int membersWithHealthFaults(long seed) {
+        return World.hasWitness(seed) || !World.isAutomatic(seed) ? 2 : 3;
+    }
+
+    private static List<Action> withoutJudgementCalls(Random random, int nodes, int members, int count) {
+        return Action.randomSchedule(random, nodes, count).stream()
                 .map(action -> Action.JUDGEMENT_CALLS.contains(action.kind())
                         ? new Action(action.at(), Action.Kind.MOVE, action.node(), random.nextInt(members), 0)
                         : action)
                 .toList();
-        return new Schedule(members, Action.withHealthFaults(random, actions, members));
     }
 
     /** One group with a mirrored volume and at least three voters. */
@@ -180,6 +195,7 @@ final class Simulation {
 
     static Result run(Rules rules, long seed, int members, List<Action> actions) {
         World world = new World(rules, World.baseOf(seed), members);
+        world.progress = seed >= World.FIRST_WITH_PROGRESS;
         Optional<World.Violation> violation = Optional.empty();
         try {
             long last = play(world, actions);
@@ -269,6 +285,8 @@ final class Simulation {
             case POWER_CUT -> node.powerCut();
             case POWER_ON -> node.powerOn();
             case LOSE_JOURNAL -> node.loseJournal();
+            case BACK_UP -> participant.group.restores.backUp(participant);
+            case RESTORE -> participant.group.restores.restore(participant, Restores.Part.values()[action.number()]);
             case KILL_AGENT -> node.killAgent();
             case STOP_AGENT -> node.stop(Stopping.AGENT);
             case SHUT_DOWN -> node.stop(Stopping.SYSTEM);

@@ -62,6 +62,17 @@ final class VolumeCopy {
     /** The number of tasks that wait for the write hold to be released. */
     int waiters;
 
+    /** Takes what the data directory stores from another copy. */
+    void restoreRecord(VolumeCopy from) {
+        role = from.role;
+        sync = from.sync;
+        claim = from.claim;
+        since = from.since;
+        written = from.written;
+        armed = from.armed;
+        linkAliveAt = from.linkAliveAt;
+    }
+
     void setSync(Sync now, Instant at) {
         if (sync != now) {
             sync = now;

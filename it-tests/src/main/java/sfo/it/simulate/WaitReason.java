@@ -7,6 +7,7 @@ enum WaitReason {
     /** A volume records a claim that the agent no longer knows, because its journal was lost. */
     LOST_JOURNAL,
     /** A peer has writes that the owner of the claim lacks. */
+    OUTDATED_COPY,
     SPLIT_BRAIN,
     CONFLICTING_CLAIMS,
     /** It is unknown whether the receiver of a handover took over. */

@@ -28,6 +28,9 @@ final class World {
     static final long FIRST_WITH_DELAYED_VOTES = 7_000_000_000L;
     static final long FIRST_WITH_ADMINISTRATOR = 8_000_000_000L;
     static final long FIRST_WITH_ORDERLY_STOPS = 9_000_000_000L;
+    /** Of four seeds from here on, two restore an appliance, and two follow the volume's progress in another schedule. */
+    static final long FIRST_WITH_PROGRESS = 10_000_000_000L;
+
     static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
     /**
      * Automatic schedules come in blocks of 500 seeds. From this index in each block, agents start without the replica
@@ -112,6 +115,8 @@ final class World {
     long steps;
     /** Whether the faults have ended and an {@link Administrator} is at work. Random delays and losses then stop. */
     boolean attended;
+    /** Whether the probes advance the volume's progress. Other schedules behave like a group of older agents. */
+    boolean progress;
 
     int automaticFailovers;
     int automaticHandovers;
@@ -144,7 +149,13 @@ final class World {
     }
 
     static boolean hasAdministrator(long seed) {
-        return seed >= FIRST_WITH_ADMINISTRATOR && seed < FIRST_WITH_ORDERLY_STOPS;
+        return seed >= FIRST_WITH_PROGRESS
+                ? seed % 4 != 0
+                : seed >= FIRST_WITH_ADMINISTRATOR && seed < FIRST_WITH_ORDERLY_STOPS;
+    }
+
+    static boolean restores(long seed) {
+        return seed >= FIRST_WITH_PROGRESS && seed % 4 >= 2;
     }
 
     /**
@@ -152,6 +163,9 @@ final class World {
      * {@link #FIRST_WITH_DELAYED_VOTES}.
      */
     static long baseOf(long seed) {
+        if (restores(seed)) {
+            return FIRST_WITH_HEALTH_FAULTS + seed / 4 % FIRST_WITH_MOVES;
+        }
         if (seed >= FIRST_WITH_ADMINISTRATOR) {
             long ranges = FIRST_WITH_DELAYED_VOTES / FIRST_WITH_MOVES;
             long number = seed - FIRST_WITH_ADMINISTRATOR;

@@ -46,7 +46,9 @@ public record Fault(
         /** A probe could not run, so clients may or may not be affected. */
         UNKNOWN,
         /** Any other fault, including kinds that a later release adds. */
-        OTHER;
+        OTHER,
+        /** The owner's copy of a volume is missing, or lacks acknowledged writes. */
+        OUTDATED;
 
         @JsonCreator
         static Kind named(String name) {
@@ -85,6 +87,7 @@ public record Fault(
         return kind == Kind.DISK
                 || kind == Kind.MEDIA
                 || kind == Kind.DETACHED
+                || kind == Kind.OUTDATED
                 || kind == Kind.DAEMON
                 || (kind == Kind.VOLUME && !hangs);
     }

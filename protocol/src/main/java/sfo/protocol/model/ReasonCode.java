@@ -198,6 +198,12 @@ public enum ReasonCode {
             "A volume is defined with DRBD, but the built-in mirror still serves it",
             "Repeat `sfo cdp convert`",
             Weight.WARNS),
+    DATA_OUTDATED(
+            Area.STORAGE,
+            "The owner of the claim has an old copy of a volume, or none, as after a restore or a reinstallation",
+            "[Move the group](../operate/runbook.md#a-machine-was-restored-from-a-backup) to the member that has the newer data",
+            Weight.LOSSY,
+            Weight.WARNS),
     DISK_DETACHED(
             Area.STORAGE,
             "A disk of the active appliance has failed, and DRBD serves clients from the replica",

@@ -14,6 +14,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Health;
 import sfo.protocol.model.LeaseExtension;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.ProgressReport;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Target;
@@ -44,6 +45,7 @@ public sealed interface GroupMessage extends PeerMessage {
      *     entry for another appliance is the sender's consent
      * @param endedExtensions the extended leases that the sender knows to have ended
      * @param shuttingDown whether the sender is a standby whose system is shutting down
+     * @param progress empty from an older agent, and until the sender knows any progress
      */
     record Beat(
             String from,
@@ -65,15 +67,63 @@ public sealed interface GroupMessage extends PeerMessage {
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Health> health,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<LeaseExtension> extensions,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<LeaseExtension> endedExtensions,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean shuttingDown)
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean shuttingDown,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ProgressReport> progress)
             implements GroupMessage {
         public Beat {
+            progress = Objects.requireNonNullElse(progress, Optional.empty());
             extensions = Objects.requireNonNullElse(extensions, List.of());
             endedExtensions = Objects.requireNonNullElse(endedExtensions, List.of());
             health = Objects.requireNonNullElse(health, Optional.empty());
             replicas = Objects.requireNonNullElse(replicas, Optional.empty());
             leavesFor = Objects.requireNonNullElse(leavesFor, "");
             autoStopped = Objects.requireNonNullElse(autoStopped, "");
+        }
+
+        /** The constructor of version 0.3.0, kept for compatibility. */
+        public Beat(
+                String from,
+                String group,
+                String boot,
+                long definitionVersion,
+                Claim claim,
+                boolean serving,
+                boolean standingBy,
+                List<MirrorState> mirrors,
+                List<String> connections,
+                String mark,
+                Map<String, String> heard,
+                boolean abstains,
+                boolean leased,
+                String leavesFor,
+                String autoStopped,
+                Optional<ReplicaRecord> replicas,
+                Optional<Health> health,
+                List<LeaseExtension> extensions,
+                List<LeaseExtension> endedExtensions,
+                boolean shuttingDown) {
+            this(
+                    from,
+                    group,
+                    boot,
+                    definitionVersion,
+                    claim,
+                    serving,
+                    standingBy,
+                    mirrors,
+                    connections,
+                    mark,
+                    heard,
+                    abstains,
+                    leased,
+                    leavesFor,
+                    autoStopped,
+                    replicas,
+                    health,
+                    extensions,
+                    endedExtensions,
+                    shuttingDown,
+                    Optional.empty());
         }
 
         /** The constructor of version 0.2.0, kept for compatibility. */

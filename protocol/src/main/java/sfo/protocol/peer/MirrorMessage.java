@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import sfo.protocol.model.BranchPoint;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Target;
@@ -19,9 +20,25 @@ public sealed interface MirrorMessage extends PeerMessage {
      * Asks the receiver to export its replica to the primary.
      *
      * @param acceptLoss whether an operator has agreed to discard writes that only the replica has
+     * @param branch empty from an older agent, and if the sender knows no progress of the volume
      */
-    record OpenTarget(String from, String group, Volume volume, Claim claim, boolean acceptLoss)
-            implements MirrorMessage {}
+    record OpenTarget(
+            String from,
+            String group,
+            Volume volume,
+            Claim claim,
+            boolean acceptLoss,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<BranchPoint> branch)
+            implements MirrorMessage {
+        public OpenTarget {
+            branch = Objects.requireNonNullElse(branch, Optional.empty());
+        }
+
+        /** The constructor of version 0.3.0, kept for compatibility. */
+        public OpenTarget(String from, String group, Volume volume, Claim claim, boolean acceptLoss) {
+            this(from, group, volume, claim, acceptLoss, Optional.empty());
+        }
+    }
 
     record TargetOpened(String from, String group, Claim claim, Target target) implements MirrorMessage {}
 

@@ -110,6 +110,7 @@ class GoldenTest {
                                 StoredMoves.samples(),
                                 StoredRenewals.samples(),
                                 StoredDrbd.samples(),
+                                StoredProgress.samples(),
                                 StoredProtection.samples())
                         .flatMap(named -> named.entrySet().stream())
                         .map(e -> new Object[] {e.getKey(), e.getValue()}));

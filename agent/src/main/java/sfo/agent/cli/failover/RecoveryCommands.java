@@ -163,8 +163,10 @@ final class RecoveryCommands {
 
         @Option(
                 names = "--accept-loss",
-                description = "Repair the file systems before mounting them, even if a damaged log must be discarded."
-                        + " The changes in that log are lost.")
+                description =
+                        "Repair the file systems before mounting them, even if a damaged log must be discarded."
+                                + " The changes in that log are lost."
+                                + " If the status reports DATA-OUTDATED, also serve the older data. The standby keeps the newer data as a split-brain copy.")
         boolean acceptLoss;
 
         @Override

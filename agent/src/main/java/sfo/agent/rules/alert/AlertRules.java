@@ -23,10 +23,10 @@ import sfo.protocol.model.ServiceRun;
 /** Finds the conditions that need an administrator, as far as one appliance can tell. */
 public record AlertRules(int volumeFullPercent, Duration backupInterval) {
     private static final Duration CERTIFICATE_NOTICE = Duration.ofDays(30);
-    private static final Predicate<Reason> NOT_SERVED =
-            ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.RESOURCE_OFFLINE, ReasonCode.WRITES_HELD);
-    private static final Predicate<Reason> FAILS_CLIENTS =
-            ReasonCode.anyOf(ReasonCode.NOT_SERVED, ReasonCode.DISK_ERRORS, ReasonCode.VOLUME_UNWRITABLE);
+    private static final Predicate<Reason> NOT_SERVED = ReasonCode.anyOf(
+            ReasonCode.NOT_SERVED, ReasonCode.DATA_OUTDATED, ReasonCode.RESOURCE_OFFLINE, ReasonCode.WRITES_HELD);
+    private static final Predicate<Reason> FAILS_CLIENTS = ReasonCode.anyOf(
+            ReasonCode.NOT_SERVED, ReasonCode.DATA_OUTDATED, ReasonCode.DISK_ERRORS, ReasonCode.VOLUME_UNWRITABLE);
     private static final Predicate<Reason> OWNER_FAULTS = FAILS_CLIENTS.or(ReasonCode.anyOf(
             ReasonCode.FILE_SYSTEM_ERRORS,
             ReasonCode.DISK_DETACHED,

@@ -1,15 +1,19 @@
 package sfo.agent.rules.health;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ProgressRecord;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeProgress;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
@@ -37,6 +41,68 @@ public final class CessionRules {
                                 || !isComplete(volume, own, standby.mirrors(), recorded))
                 .findFirst()
                 .map(volume -> behind(group.name(), volume.name(), standby.from()));
+    }
+
+    /** A volume whose replica on the heartbeat's sender lacks a write that the voters know to be acknowledged. */
+    public static Optional<String> lacksProgress(ProgressRecord known, Beat standby) {
+        return known.volumes().entrySet().stream()
+                .filter(entry -> reported(standby, entry.getKey())
+                        .filter(copy -> !copy.includes(entry.getValue()))
+                        .isPresent())
+                .map(Map.Entry::getKey)
+                .sorted()
+                .findFirst();
+    }
+
+    private static Optional<VolumeProgress> reported(Beat standby, String volume) {
+        return standby.progress().map(report -> report.copies().get(volume));
+    }
+
+    /**
+     * An owner whose copy of at least one volume is old or missing.
+     *
+     * @param found returns what the disk of a volume says
+     */
+    public record OutdatedOwner(
+            String name,
+            List<MirrorState> states,
+            List<String> outdated,
+            ProgressRecord known,
+            Function<String, Optional<VolumeProgress>> found) {}
+
+    /**
+     * Why the standby's replicas may not be the newest copies that exist. The owner's records were restored or lost with its
+     * data, so they cannot vouch for the standby. Call this only if {@link #lacksProgress} finds nothing.
+     */
+    public static Optional<Reason> against(GroupDefinition group, OutdatedOwner owner, Beat standby) {
+        return group.mirroredVolumes().stream()
+                .filter(volume ->
+                        volume.mirrorsAsynchronously() || volume.bySnapshots() || !isNewest(volume, owner, standby))
+                .findFirst()
+                .map(volume -> behind(group.name(), volume.name(), standby.from()));
+    }
+
+    private static boolean isNewest(Volume volume, OutdatedOwner owner, Beat standby) {
+        String name = volume.name();
+        boolean wroteAlone = !owner.outdated().contains(name)
+                && of(volume, owner.states())
+                        .filter(own -> own.sync() != Sync.SOLO)
+                        .isEmpty();
+        // The last write on the owner's disk may not have been acknowledged.
+        boolean ownerAhead = owner.found()
+                .apply(name)
+                .flatMap(own -> reported(standby, name).filter(copy -> own.includes(copy.at(copy.index() + 2))))
+                .isPresent();
+        return !wroteAlone
+                && !ownerAhead
+                && of(volume, standby.mirrors())
+                        .filter(replica -> INTACT.contains(replica.sync()))
+                        .filter(replica -> owner.known().volumes().containsKey(name)
+                                ? standby.progress()
+                                        .filter(it -> it.known().volumes().containsKey(name))
+                                        .isPresent()
+                                : replica.claim().appliance().equals(owner.name()))
+                        .isPresent();
     }
 
     private static boolean isComplete(

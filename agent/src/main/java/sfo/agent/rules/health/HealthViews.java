@@ -44,6 +44,7 @@ public final class HealthViews {
     private static ReasonCode code(Fault fault) {
         return switch (fault.kind()) {
             case ERRORS -> ReasonCode.FILE_SYSTEM_ERRORS;
+            case OUTDATED -> ReasonCode.DATA_OUTDATED;
             case DETACHED -> ReasonCode.DISK_DETACHED;
             case MEDIA, STORAGE -> ReasonCode.DISK_ERRORS;
             case UNWRITABLE -> ReasonCode.VOLUME_UNWRITABLE;

@@ -48,7 +48,7 @@ public final class Ladder {
      */
     public static Rung rung(Fault fault, Duration age, int repairs) {
         Rung rung = switch (fault.kind()) {
-            case DISK, DETACHED, MEDIA, LINK -> Rung.HAND_OVER;
+            case DISK, OUTDATED, DETACHED, MEDIA, LINK -> Rung.HAND_OVER;
             case DAEMON, SERVER -> repairs < MOST_REPAIRS ? Rung.REPAIR : Rung.HAND_OVER;
             // A file system that hangs while its storage works is frozen. It cannot be unmounted, so do not attempt a
             // repair or a handover.
@@ -80,6 +80,7 @@ public final class Ladder {
         List<Fault.Kind> order = List.of(
                 Fault.Kind.DAMAGE,
                 Fault.Kind.DISK,
+                Fault.Kind.OUTDATED,
                 Fault.Kind.DAEMON,
                 Fault.Kind.VOLUME,
                 Fault.Kind.SERVER,
@@ -97,7 +98,7 @@ public final class Ladder {
      * may recur wherever the group runs, so it must not trigger a move back to the previous appliance.
      */
     public static boolean staysBehind(Fault fault) {
-        return Set.of(Fault.Kind.DISK, Fault.Kind.DETACHED, Fault.Kind.MEDIA, Fault.Kind.LINK)
+        return Set.of(Fault.Kind.DISK, Fault.Kind.OUTDATED, Fault.Kind.DETACHED, Fault.Kind.MEDIA, Fault.Kind.LINK)
                 .contains(fault.kind());
     }
 

@@ -68,6 +68,7 @@ final class Heartbeats {
         if (ownsClaim) {
             m.lease.onActiveHeard(from);
         }
+        m.progress.onHeartbeat(beat);
         m.extensions.onHeartbeat(beat);
         context.emit(new MemberEffect.PeerMirrors(from, beat.mirrors()));
         m.liveness.expectHeartbeat(from);
@@ -240,6 +241,7 @@ final class Heartbeats {
                 m.escalation.report(),
                 m.extensions.announced(),
                 m.extensions.ended(),
-                m.stop.announcesShutdown());
+                m.stop.announcesShutdown(),
+                m.progress.report());
     }
 }

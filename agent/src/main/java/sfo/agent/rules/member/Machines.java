@@ -25,6 +25,7 @@ import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.lease.Extensions;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.progress.ProgressMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.agent.rules.member.serving.ResumeMachine;
@@ -40,6 +41,7 @@ final class Machines {
     final CurrentOperation operation;
     final LivenessMachine liveness;
     final LocalReplicas replicas;
+    final ProgressMachine progress;
     final ReplicaVote vote;
     final Extensions extensions;
     final LeaseMachine lease;
@@ -71,10 +73,11 @@ final class Machines {
         definedAt = memory.definedAt();
         liveness = new LivenessMachine(context, memory.liveness());
         replicas = new LocalReplicas(context, memory.replicas(), liveness);
+        progress = new ProgressMachine(context, memory.progress(), replicas);
         vote = new ReplicaVote(context, memory.vote(), liveness, replicas);
         extensions = new Extensions(context, memory.extensions(), liveness);
         lease = new LeaseMachine(context, memory.lease(), liveness, extensions);
-        health = new HealthMachine(context, memory.health(), liveness, replicas);
+        health = new HealthMachine(context, memory.health(), liveness, replicas, progress);
         claims = new Claims(context, liveness, vote, lease);
         election = new ElectionMachine(context, memory.election(), liveness, lease, claims);
         sagas = new Sagas(context, liveness);
@@ -88,8 +91,8 @@ final class Machines {
         preparation = new HandoverPreparation(context, liveness, replicas, health, sagas, standby, cession);
         giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, claims, election);
         receiver = new HandoverReceiver(context, memory.receiver(), lease, claims, sagas);
-        preflight = new Preflight(context, liveness, replicas, lease, health, giver, election);
-        automatic = new AutomaticFailover(context, liveness, replicas, lease, resume);
+        preflight = new Preflight(context, liveness, replicas, progress, lease, health, giver, election);
+        automatic = new AutomaticFailover(context, liveness, replicas, progress, lease, resume);
         failover = new FailoverMachine(context, liveness, lease, claims, election, sagas, preflight, automatic);
         escalation = new Escalation(context, health, vote, lease, preparation, automatic);
         forwarding = new Forwarding(context, liveness);
@@ -101,6 +104,7 @@ final class Machines {
         return new Memory(
                 liveness.memory(),
                 replicas.memory(),
+                progress.memory(),
                 vote.memory(),
                 lease.memory(),
                 extensions.memory(),

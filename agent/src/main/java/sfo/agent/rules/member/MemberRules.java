@@ -67,6 +67,10 @@ public final class MemberRules {
                 m.health.onChecked(in);
                 m.escalation.onChecked();
             })
+            .on(Input.ProgressRead.class, (m, in) -> {
+                m.progress.onRead(in);
+                pollOperation(m);
+            })
             .on(Input.Repaired.class, (m, in) -> m.health.onRepaired(in))
             .on(Input.Reapplied.class, (m, in) -> m.health.onReapplied(in))
             .on(Input.SagaRead.class, OperatorRequests::onSagaRead)
@@ -92,6 +96,7 @@ public final class MemberRules {
     public static Decision on(Member me, GroupState journal, Memory memory, Moment now, Input input) {
         Machines m = new Machines(me, journal, memory, now, SIGNALS);
         INPUTS.accept(m, input);
+        m.progress.poll();
         m.vote.poll();
         List<MemberEffect> effects = new ArrayList<>();
         if (!m.context.events().isEmpty()) {
@@ -154,6 +159,7 @@ public final class MemberRules {
 
     private static void onMirrors(Machines m, List<MirrorState> states) {
         boolean lostPrimary = m.replicas.onStates(states);
+        m.progress.follow();
         m.claims.recoverFrom(states);
         if (lostPrimary) {
             // Probe at once. The replica counts as up to date only if its primary is proved down now (ADR 0006).

@@ -104,6 +104,9 @@ public final class MemberStatus {
     }
 
     private static String waitsToResume(Member me, GroupState journal, Memory memory) {
+        if (!memory.progress().outdated(memory.replicas().states()).isEmpty()) {
+            return "for an operator: " + me.self() + " is the active appliance, but does not have the newest data";
+        }
         Set<String> voting = VoterRules.voting(
                 journal, me.self(), memory.liveness().heartbeats().values());
         String resume = "sfo resume " + me.group()

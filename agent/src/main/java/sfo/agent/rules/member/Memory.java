@@ -9,9 +9,11 @@ import sfo.agent.rules.member.health.HealthMemory;
 import sfo.agent.rules.member.lease.ExtensionMemory;
 import sfo.agent.rules.member.lease.LeaseMemory;
 import sfo.agent.rules.member.liveness.LivenessMemory;
+import sfo.agent.rules.member.progress.ProgressMemory;
 import sfo.agent.rules.member.replication.ReplicaMemory;
 import sfo.agent.rules.member.replication.VoteMemory;
 import sfo.agent.rules.member.serving.ResumeMemory;
+import sfo.agent.rules.progress.StoredProgress;
 
 /**
  * The in-memory state of a member's state machines. Unlike the journal, it is lost when the agent stops.
@@ -21,6 +23,7 @@ import sfo.agent.rules.member.serving.ResumeMemory;
 public record Memory(
         LivenessMemory liveness,
         ReplicaMemory replicas,
+        ProgressMemory progress,
         VoteMemory vote,
         LeaseMemory lease,
         ExtensionMemory extensions,
@@ -33,9 +36,14 @@ public record Memory(
         Optional<Operation> operation) {
     /** The state of an agent that has just started. */
     public static Memory fresh(long nanos) {
+        return fresh(StoredProgress.NONE, nanos);
+    }
+
+    public static Memory fresh(StoredProgress progress, long nanos) {
         return new Memory(
                 LivenessMemory.EMPTY,
                 ReplicaMemory.EMPTY,
+                ProgressMemory.fresh(progress, nanos),
                 VoteMemory.EMPTY,
                 LeaseMemory.fresh(nanos),
                 ExtensionMemory.EMPTY,

@@ -29,6 +29,7 @@ final class Recovery {
             return;
         }
         m.liveness.onJournalRead();
+        m.progress.onJournalRead();
         context.emit(new MemberEffect.PublishStanding());
         context.journal().servingSaga().ifPresent(saga -> context.tellSaga(saga, new SagaRequest.Wake()));
         context.journal().openOperation().ifPresent(saga -> context.tellSaga(saga, new SagaInput.Report()));

@@ -14,6 +14,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Timings;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeProgress;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.Hello.GroupClaim;
 import sfo.protocol.plan.Step;
@@ -91,8 +92,20 @@ public sealed interface Input {
     /** The serving saga has run the steps for its missing resources again. */
     record Reapplied(String saga, List<String> errors) implements Input {}
 
-    /** Answers {@link MemberEffect.CheckHealth}. */
-    record HealthChecked(Optional<String> term, List<Fault> faults) implements Input {}
+    /**
+     * Answers {@link MemberEffect.CheckHealth}.
+     *
+     * @param progress what the probes have written to each served volume
+     */
+    record HealthChecked(Optional<String> term, List<Fault> faults, Map<String, VolumeProgress> progress)
+            implements Input {
+        public HealthChecked(Optional<String> term, List<Fault> faults) {
+            this(term, faults, Map.of());
+        }
+    }
+
+    /** Answers {@link MemberEffect.ReadProgress}; {@code error} says why nothing was found. */
+    record ProgressRead(String volume, String subject, Optional<VolumeProgress> found, String error) implements Input {}
 
     /** The serving saga has finished a repair; {@code error} is empty if every step succeeded. */
     record Repaired(String saga, String error) implements Input {}

@@ -2,7 +2,10 @@ package sfo.agent.rules.member.core;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import sfo.agent.rules.progress.CopyFacts;
+import sfo.agent.rules.progress.StoredProgress;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
@@ -75,6 +78,15 @@ public sealed interface MemberEffect {
      * @param term the serving saga; empty if this appliance does not serve the group
      */
     record CheckHealth(GroupDefinition group, Optional<String> term) implements MemberEffect {}
+
+    /** Reads the progress from the local copy's disk; {@link Input.ProgressRead} answers with the same subject. */
+    record ReadProgress(Volume volume, long offset, String subject) implements MemberEffect {}
+
+    /** Writes the progress to the data directory, in the background. */
+    record StoreProgress(StoredProgress progress) implements MemberEffect {}
+
+    /** Tells the mirrors what is known about the local copies, by volume. */
+    record PublishCopies(Map<String, CopyFacts> copies) implements MemberEffect {}
 
     /** Frees the disk space that is reserved for the journal of a handover. */
     record MakeRoom() implements MemberEffect {}

@@ -190,6 +190,9 @@ public final class Escalation {
         if (to.isPresent()) {
             return new Advice("to serve the group from " + to.get(), "sfo move " + group + " --to " + to.get());
         }
+        if (fault.kind() == Fault.Kind.OUTDATED) {
+            return new Advice(health.remedyWithoutHandover(vote.resumeCommand()), "");
+        }
         if (!fault.isOutage()) {
             return new Advice("no standby can take over now; repair or replace the disk", "");
         }

@@ -17,6 +17,7 @@ import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.liveness.PeerState;
+import sfo.agent.rules.member.progress.ProgressMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.serving.ResumeMachine;
 import sfo.agent.rules.readiness.MaintenanceRules;
@@ -71,6 +72,7 @@ public final class AutomaticFailover {
     private final CurrentOperation operation;
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
+    private final ProgressMachine progress;
     private final LeaseMachine lease;
     private final ResumeMachine resume;
 
@@ -78,6 +80,7 @@ public final class AutomaticFailover {
             DecisionContext context,
             LivenessMachine liveness,
             LocalReplicas replicas,
+            ProgressMachine progress,
             LeaseMachine lease,
             ResumeMachine resume) {
         this.lease = lease;
@@ -85,6 +88,7 @@ public final class AutomaticFailover {
         this.operation = context.operation();
         this.liveness = liveness;
         this.replicas = replicas;
+        this.progress = progress;
         this.resume = resume;
     }
 
@@ -197,6 +201,7 @@ public final class AutomaticFailover {
                 && journal.autoStopped().isEmpty()
                 && journal.conflict().isEmpty()
                 && !journal.abstains()
+                && !progress.isPending()
                 && group.former().isEmpty()
                 && replicas.replicated().count() == group.mirroredVolumes().size()
                 && ProtectionRules.againstAutoFailover(group).isEmpty()

@@ -11,6 +11,7 @@ import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.LeaseRules;
 import sfo.agent.rules.group.VoterRules;
+import sfo.agent.rules.health.OutdatedCopies;
 import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.Input;
@@ -22,6 +23,7 @@ import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.liveness.PeerState;
+import sfo.agent.rules.member.progress.ProgressMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.readiness.CheckVerdict;
 import sfo.agent.rules.readiness.FailoverAdvice;
@@ -49,6 +51,7 @@ public final class Preflight {
     private final DecisionContext context;
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
+    private final ProgressMachine progress;
     private final LeaseMachine lease;
     private final HealthMachine health;
     private final HandoverGiver giver;
@@ -58,6 +61,7 @@ public final class Preflight {
             DecisionContext context,
             LivenessMachine liveness,
             LocalReplicas replicas,
+            ProgressMachine progress,
             LeaseMachine lease,
             HealthMachine health,
             HandoverGiver giver,
@@ -65,6 +69,7 @@ public final class Preflight {
         this.context = context;
         this.liveness = liveness;
         this.replicas = replicas;
+        this.progress = progress;
         this.lease = lease;
         this.health = health;
         this.giver = giver;
@@ -174,6 +179,9 @@ public final class Preflight {
         String from = assessment.from();
         List<Reason> found = byRecord(assessment, overridden);
         List<Reason> all = new ArrayList<>(SpareRules.with(spare(assessment.group(), from), found));
+        if (!ReasonCode.MIRROR_BEHIND.isIn(all) && !context.ownsClaim()) {
+            progress.notCurrent().forEach(volume -> all.add(OutdatedCopies.behind(context.group(), volume)));
+        }
         if (needsLease) {
             lease.unreliable().ifPresent(all::add);
             lease.extensions().refusal().ifPresent(all::add);
@@ -373,6 +381,11 @@ public final class Preflight {
     }
 
     private Reason heldHere() {
+        if (!health.outdatedVolumes().isEmpty()) {
+            return ReasonCode.HELD_HERE.blocks(
+                    "the latest claim known to " + context.self() + " is its own, but it does not have the newest data",
+                    "run: sfo status " + context.group());
+        }
         return ReasonCode.HELD_HERE.blocks(
                 "the latest claim known to " + context.self() + " is its own ("
                         + context.claim().tag() + "); it resumes serving when another member confirms the claim",

@@ -15,12 +15,14 @@ import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.health.CessionRules;
 import sfo.agent.rules.health.Ladder;
+import sfo.agent.rules.health.OutdatedCopies;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.core.Signal;
 import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.progress.ProgressMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.rules.readiness.MoveRules;
@@ -32,6 +34,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ProgressReport;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
@@ -47,10 +50,16 @@ public final class HealthMachine {
     private final DecisionContext context;
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
+    private final ProgressMachine progress;
     private HealthMemory memory;
 
     public HealthMachine(
-            DecisionContext context, HealthMemory memory, LivenessMachine liveness, LocalReplicas replicas) {
+            DecisionContext context,
+            HealthMemory memory,
+            LivenessMachine liveness,
+            LocalReplicas replicas,
+            ProgressMachine progress) {
+        this.progress = progress;
         this.context = context;
         this.memory = memory;
         this.liveness = liveness;
@@ -117,6 +126,7 @@ public final class HealthMachine {
         if (!checked.term().equals(term()) || isRepairing()) {
             return;
         }
+        progress.onAcknowledged(checked.progress());
         HealthMemory before = current();
         Map<String, Long> seenAt = new HashMap<>();
         for (Fault fault : checked.faults()) {
@@ -155,7 +165,53 @@ public final class HealthMachine {
                 .filter(state -> found.stream().noneMatch(fault -> fault.name().equals(state.volume())))
                 .map(state -> Fault.Kind.DISK.fails(
                         state.volume(), "the disk of volume " + state.volume() + " is not usable: " + state.detail()));
-        return Stream.concat(found.stream(), unusable).toList();
+        return OutdatedCopies.withFaults(
+                Stream.concat(found.stream(), unusable).toList(),
+                progress.outdated(),
+                replicas.states(),
+                progress::found);
+    }
+
+    /** The volumes that this appliance owns, but must not start to serve from its own copies. */
+    public List<String> outdatedVolumes() {
+        return context.exists() && context.standing() == Standing.UNCONFIRMED ? progress.outdated() : List.of();
+    }
+
+    public void readOutdatedAgain() {
+        progress.readAgain();
+    }
+
+    /** Whether every local copy is known to have the acknowledged writes. */
+    public boolean areCopiesCurrent() {
+        return progress.outdated().isEmpty() && !awaitsProgress(Set.of());
+    }
+
+    /** Whether the verdict on the local copies may change in a moment: a disk is being read, or a peer is about to report. */
+    public boolean awaitsProgress(Set<String> reachable) {
+        return progress.isPending()
+                || liveness.heartbeats().stream()
+                        .anyMatch(beat ->
+                                beat.progress().filter(ProgressReport::reading).isPresent())
+                || (!progress.known().volumes().isEmpty()
+                        && !liveness.selfAnd(beat -> true).containsAll(reachable));
+    }
+
+    /** What an operator can do about {@link #outdatedVolumes} if the group cannot be handed over. */
+    public String remedyWithoutHandover(String resume) {
+        if (context.journal().conflict().isPresent()) {
+            return "on the appliance that should be active, run: sfo resolve " + context.group();
+        }
+        if (context.journal().abstains() && !liveness.selfAnd(beat -> true).containsAll(context.otherVoters())) {
+            return "start " + String.join(" and ", context.otherVoters()) + ", which must confirm the claim of "
+                    + context.self() + " before it can hand the group over";
+        }
+        return OutdatedCopies.remedy(
+                context.group(),
+                context.self(),
+                resume,
+                replicas.states(),
+                destination(),
+                destination().flatMap(liveness::heartbeat));
     }
 
     private boolean isManaged(MirrorState state) {
@@ -318,6 +374,7 @@ public final class HealthMachine {
     /** Whether to avoid resuming here. The attempt would fail, and would mark the only complete copy as outdated. */
     public boolean mustNotResume() {
         return faults().stream()
+                        .filter(fault -> fault.kind() != Fault.Kind.OUTDATED)
                         .anyMatch(fault -> fault.isOfStorage() && Ladder.staysBehind(fault) && !mustDrain(fault))
                 && healthier().isPresent();
     }
@@ -360,6 +417,12 @@ public final class HealthMachine {
             reasons.add(ReasonCode.TERMS_CHANGE.blocks(
                     "the group's quorum settings are being changed", "to check the voters, run: sfo members"));
         }
+        if (!outdatedVolumes().isEmpty()
+                && (context.journal().abstains() || context.journal().conflict().isPresent())) {
+            reasons.add(ReasonCode.NO_MAJORITY.blocks(
+                    "the other voters have not confirmed the claim of " + context.self(),
+                    "to check the voters, run: sfo members"));
+        }
         beat.flatMap(this::missingWrites).ifPresent(reasons::add);
         return UndoRules.refusing(reasons, Optional.empty(), false);
     }
@@ -376,6 +439,15 @@ public final class HealthMachine {
         if (!isStandby || replicas.highestGeneration() > context.claim().generation()) {
             return Optional.of(CessionRules.behind(
                     context.group(), group.mirroredVolumes().get(0).name(), standby.from()));
+        }
+        Optional<String> lacking = CessionRules.lacksProgress(progress.known(), standby);
+        if (lacking.isPresent()) {
+            return Optional.of(CessionRules.behind(context.group(), lacking.get(), standby.from()));
+        }
+        if (!outdatedVolumes().isEmpty()) {
+            var owner = new CessionRules.OutdatedOwner(
+                    context.self(), replicas.states(), outdatedVolumes(), progress.known(), progress::found);
+            return CessionRules.against(group, owner, standby);
         }
         ReplicaRecord record = context.journal().replicas();
         return CessionRules.against(

@@ -1,8 +1,10 @@
 package sfo.agent.rules.member.replication;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import sfo.agent.rules.member.core.Link;
+import sfo.agent.rules.progress.CopyFacts;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
@@ -18,6 +20,9 @@ public sealed interface MirrorInput {
 
     /** The mirror states in a peer's heartbeat. */
     record PeerStates(String peer, List<MirrorState> states) implements MirrorInput {}
+
+    /** What the member knows about the progress of the local copies, by volume. */
+    record Copies(Map<String, CopyFacts> copies) implements MirrorInput {}
 
     record Received(MirrorMessage message) implements MirrorInput {}
 

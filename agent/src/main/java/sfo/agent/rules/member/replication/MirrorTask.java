@@ -4,6 +4,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import sfo.agent.rules.member.core.Link;
+import sfo.agent.rules.progress.CopyFacts;
+import sfo.agent.rules.progress.ProgressRules;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
@@ -39,24 +41,14 @@ public sealed interface MirrorTask {
     record Release(Volume volume, String link, boolean discardable) implements MirrorTask {}
 
     /** Opens the replica's export. Its contents stay as they are. */
-    record Open(MirrorMessage.OpenTarget request) implements MirrorTask {
+    record Open(MirrorMessage.OpenTarget request, Optional<CopyFacts> copy) implements MirrorTask {
         @Override
         public Volume volume() {
             return request.volume();
         }
 
-        /** Writes that only this replica has are never overwritten without an operator's consent (I4). */
-        public Optional<String> refusal(MirrorState state) {
-            if (state.sync() != Sync.SOLO || request.acceptLoss()) {
-                return Optional.empty();
-            }
-            // Do not report diverged writes while this side is still primary. Unacknowledged held writes are
-            // disregarded once it has stepped down.
-            return state.role() == MirrorState.Role.PRIMARY
-                    ? Optional.of("it has not released the volume yet")
-                    : Optional.of("the replica has writes since "
-                            + state.since().orElseThrow() + " that " + request.from()
-                            + " never received; to discard them, run: sfo undo " + request.group() + " --accept-loss");
+        public ProgressRules.Overwrite decide(MirrorState state) {
+            return ProgressRules.mayOverwrite(request, state, copy);
         }
     }
 

@@ -80,6 +80,11 @@ public final class ReplicaVote {
                         VoterRules.voting(context.journal(), context.self(), liveness.heartbeats()));
     }
 
+    /** The command that resumes the group here, with an override if that is needed. */
+    public String resumeCommand() {
+        return "sfo resume " + context.group() + (lacksMajority() ? " --override \"REASON\"" : "");
+    }
+
     public boolean isHolding() {
         return replicas.states().stream().anyMatch(mirror -> mirror.has(Hold.WAITING));
     }

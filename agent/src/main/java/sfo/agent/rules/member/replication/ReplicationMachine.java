@@ -11,7 +11,9 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import sfo.agent.rules.group.ResyncRate;
 import sfo.agent.rules.member.core.Dispatch;
+import sfo.agent.rules.progress.CopyFacts;
 import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.protocol.model.BranchPoint;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
@@ -43,6 +45,7 @@ public final class ReplicationMachine {
                     MirrorInput, ReplicationMachine>(MirrorInput.class)
             .on(MirrorInput.Assigned.class, (m, in) -> m.onAssigned(in.assignment()))
             .on(MirrorInput.PeerStates.class, (m, in) -> m.peers.put(in.peer(), in.states()))
+            .on(MirrorInput.Copies.class, (m, in) -> m.onCopies(in.copies()))
             .on(MirrorInput.Received.class, (m, in) -> m.onMessage(in.message()))
             .on(MirrorInput.AcceptLoss.class, (m, in) -> m.lossAccepted = in.accepted())
             .on(MirrorInput.Drop.class, (m, in) -> m.run(new MirrorTask.Drop(in.volume(), in.link())))
@@ -96,6 +99,7 @@ public final class ReplicationMachine {
     private final Map<String, ResyncRate> rates;
     private Optional<Assignment> assignment;
     private Optional<List<MirrorState>> states;
+    private Map<String, CopyFacts> copies;
     private boolean lossAccepted;
     private ReplicationMemory.Reading reading;
 
@@ -105,6 +109,7 @@ public final class ReplicationMachine {
         this.assignment = memory.assignment();
         this.states = memory.states();
         this.peers = new HashMap<>(memory.peers());
+        this.copies = memory.copies();
         this.lossAccepted = memory.lossAccepted();
         this.reading = memory.reading();
         this.running = new HashSet<>(memory.running());
@@ -128,6 +133,7 @@ public final class ReplicationMachine {
                 assignment,
                 states,
                 Map.copyOf(peers),
+                copies,
                 lossAccepted,
                 reading,
                 Set.copyOf(running),
@@ -176,10 +182,7 @@ public final class ReplicationMachine {
         ReplicationMemory memory = memory();
         for (MirrorState mirror : mirrors()) {
             switch (memory.stateOf(self, mirror)) {
-                case STANDALONE ->
-                    sendToStandby(
-                            mirror,
-                            (volume, claim) -> new MirrorMessage.OpenTarget(self, group, volume, claim, lossAccepted));
+                case STANDALONE -> askToOpen(mirror);
                 case UNCONFIRMED -> {
                     Assignment active = assignment.orElseThrow();
                     Volume volume = active.group().volume(mirror.volume()).orElseThrow();
@@ -195,6 +198,28 @@ public final class ReplicationMachine {
                 case INACTIVE, DISABLED, BLOCKED, CONNECTING, RESYNCING, REPLICATING -> {}
             }
         }
+    }
+
+    /** Waits until the branch point is known, so that the standby can tell whether its replica is newer (I4). */
+    private void askToOpen(MirrorState mirror) {
+        Optional<CopyFacts> copy = Optional.ofNullable(copies.get(mirror.volume()));
+        if (copy.map(CopyFacts::mayBeSource).orElse(true)) {
+            Optional<BranchPoint> branch = copy.flatMap(facts -> facts.history().branch());
+            sendToStandby(
+                    mirror,
+                    (volume, claim) -> new MirrorMessage.OpenTarget(self, group, volume, claim, lossAccepted, branch));
+        }
+    }
+
+    private void onCopies(Map<String, CopyFacts> next) {
+        Map<String, CopyFacts> last = copies;
+        copies = next;
+        mirrors().stream()
+                .filter(mirror -> memory().stateOf(self, mirror) == PrimaryState.STANDALONE)
+                .filter(mirror -> Optional.ofNullable(last.get(mirror.volume()))
+                        .filter(facts -> !facts.mayBeSource())
+                        .isPresent())
+                .forEach(this::askToOpen);
     }
 
     /** Ignores a late answer: from a former standby, under a former claim, or after mirroring was disabled. */
@@ -268,7 +293,8 @@ public final class ReplicationMachine {
                 .isPresent()) {
             refuse(request, self + " has not stored the volume's new size yet");
         } else {
-            run(new MirrorTask.Open(request));
+            run(new MirrorTask.Open(
+                    request, Optional.ofNullable(copies.get(request.volume().name()))));
         }
     }
 

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import sfo.agent.rules.group.ResyncRate;
+import sfo.agent.rules.progress.CopyFacts;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
@@ -15,6 +16,7 @@ import sfo.protocol.model.MirrorState.Sync;
  *
  * @param states the local mirrors, as last published
  * @param peers the mirror states in each peer's last heartbeat
+ * @param copies the progress of each local copy, if any is known
  * @param running the name and volume of each task in progress
  * @param obstacles why each volume's mirror did not start
  * @param rates the speed of each volume's resync
@@ -23,13 +25,14 @@ public record ReplicationMemory(
         Optional<Assignment> assignment,
         Optional<List<MirrorState>> states,
         Map<String, List<MirrorState>> peers,
+        Map<String, CopyFacts> copies,
         boolean lossAccepted,
         Reading reading,
         Set<String> running,
         Map<String, String> obstacles,
         Map<String, ResyncRate> rates) {
     public static final ReplicationMemory EMPTY = new ReplicationMemory(
-            Optional.empty(), Optional.empty(), Map.of(), false, Reading.IDLE, Set.of(), Map.of(), Map.of());
+            Optional.empty(), Optional.empty(), Map.of(), Map.of(), false, Reading.IDLE, Set.of(), Map.of(), Map.of());
 
     /** Whether the local states are being read. */
     public enum Reading {

@@ -4,9 +4,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.health.Ladder;
+import sfo.agent.rules.health.OutdatedCopies;
 import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
@@ -143,8 +145,27 @@ public final class ResumeMachine {
         } else if (!context.ownsClaim()) {
             operation.finish(Answers.wrongAppliance(context, "resume"));
         } else {
+            health.readOutdatedAgain();
             askPeers();
         }
+    }
+
+    /** Going back in time needs the operator's consent (I4). */
+    private boolean refusesOutdated(OperatorRequest.Resume request) {
+        return !health.outdatedVolumes().isEmpty()
+                && !(request.acceptLoss() && OutdatedCopies.areServable(replicas.states()));
+    }
+
+    private void refuseOutdated() {
+        operation.refuse(
+                "cannot resume " + context.group() + ": " + context.self()
+                        + " does not have the newest data. No changes were made.",
+                ReasonCode.DATA_OUTDATED.lossy(
+                        "the local copy of volume " + String.join(", ", health.outdatedVolumes())
+                                + " is missing, cannot be read, or lacks acknowledged writes",
+                        health.healthier()
+                                .map(to -> "run: sfo move " + context.group() + " --to " + to)
+                                .orElseGet(() -> health.remedyWithoutHandover(vote.resumeCommand()))));
     }
 
     /** The volumes whose file systems are checked before they are mounted again. */
@@ -184,6 +205,7 @@ public final class ResumeMachine {
                 || context.isActive()
                 || isHeld()
                 || health.mustNotResume()
+                || !health.areCopiesCurrent()
                 || (!vote.mayWriteAlone() && !health.knowsVolumes())) {
             return;
         }
@@ -242,8 +264,10 @@ public final class ResumeMachine {
         } else if (context.isActive()) {
             operation.enterAndWait(new ResumeState.Unpausing());
             pollPause();
-        } else if (isHeld()) {
+        } else if (isHeld() || health.awaitsProgress(isNew() ? answers.claims().keySet() : Set.of())) {
             operation.enter(new ResumeState.AwaitingHold());
+        } else if (refusesOutdated(request)) {
+            refuseOutdated();
         } else if (!awaitsVote(request)) {
             String why = "resumed by " + request.by().user();
             if (replicas.highestGeneration() > context.claim().generation()) {
@@ -256,8 +280,14 @@ public final class ResumeMachine {
                 claims.store(claims.next(), why);
             }
             sagas.skip(request.skip());
+            memory = memory.withGoingBack(!health.outdatedVolumes().isEmpty());
             operation.run(resume(request.by()));
         }
+    }
+
+    /** Whether the request may still wait for the first heartbeat of a peer that has answered it. */
+    private boolean isNew() {
+        return !context.isPast(operation.get().startedAt() + CurrentOperation.PEER_TIMEOUT.toNanos());
     }
 
     // --- Handlers for the Unpausing state
@@ -386,7 +416,7 @@ public final class ResumeMachine {
             return;
         }
         vote.outdate();
-        if (lease.isBound() || isHeld() || !vote.mayWriteAlone()) {
+        if (lease.isBound() || isHeld() || !vote.mayWriteAlone() || !health.areCopiesCurrent()) {
             // Wait for confirmation, because a voter that knows only the former claim may have taken over by now.
             operation.enterAndWait(new ResumeState.AwaitingConfirmation(why));
         } else {
@@ -447,20 +477,27 @@ public final class ResumeMachine {
 
     /** A failed resume is retried with exponential backoff. */
     public void onResumeEnded(boolean done, String why) {
+        if (done && memory.goingBack()) {
+            // The operator has given up the newer writes. The standby saves them as a split-brain copy.
+            context.emit(new MemberEffect.AcceptLoss(true));
+        }
+        memory = memory.withGoingBack(false);
         if (!done && !context.isPast(memory.retryAt()) && why.equals(memory.lastFailure())) {
             // Count this failure only once. A saga repeats its report whenever the member's journal fails to store it.
             return;
         }
         int failures = done ? 0 : Math.min(memory.failures() + 1, MOST_DOUBLINGS);
         Duration delay = done ? Duration.ZERO : Duration.ofSeconds(5L << failures);
-        memory = new ResumeMemory(memory.idleSince(), context.deadline(delay), failures, done ? "" : why);
+        memory = new ResumeMemory(memory.idleSince(), context.deadline(delay), failures, done ? "" : why, false);
     }
 
     public void retryNow() {
-        memory = new ResumeMemory(memory.idleSince(), context.now().nanos(), memory.failures(), memory.lastFailure());
+        memory = new ResumeMemory(
+                memory.idleSince(), context.now().nanos(), memory.failures(), memory.lastFailure(), memory.goingBack());
     }
 
     public void onStoppedServing() {
-        memory = new ResumeMemory(context.now().nanos(), memory.retryAt(), memory.failures(), memory.lastFailure());
+        memory = new ResumeMemory(
+                context.now().nanos(), memory.retryAt(), memory.failures(), memory.lastFailure(), memory.goingBack());
     }
 }

@@ -155,7 +155,8 @@ class ReplicationMachineTest {
         assertThat(b.receives(new MirrorMessage.Synced("a", "files", TANK, OLDER, "link"))
                         .tasks())
                 .isEmpty();
-        assertThat(b.receives(open(CLAIM, false)).tasks()).containsExactly(new MirrorTask.Open(open(CLAIM, false)));
+        assertThat(b.receives(open(CLAIM, false)).tasks())
+                .containsExactly(new MirrorTask.Open(open(CLAIM, false), Optional.empty()));
     }
 
     @Test
@@ -172,16 +173,24 @@ class ReplicationMachineTest {
     void divergedReplicaOpensOnlyWithConsent() {
         MirrorState diverged = state(Role.IDLE, Sync.SOLO);
 
-        assertThat(new MirrorTask.Open(open(CLAIM, false)).refusal(diverged)).isPresent();
-        assertThat(new MirrorTask.Open(open(CLAIM, true)).refusal(diverged)).isEmpty();
+        assertThat(new MirrorTask.Open(open(CLAIM, false), Optional.empty())
+                        .decide(diverged)
+                        .refusal())
+                .isPresent();
+        assertThat(new MirrorTask.Open(open(CLAIM, true), Optional.empty())
+                        .decide(diverged)
+                        .refusal())
+                .isEmpty();
     }
 
     @Test
     void primaryThatIsSteppingDownDoesNotSuggestAcceptingLoss() {
-        MirrorTask.Open task = new MirrorTask.Open(open(CLAIM, false));
+        MirrorTask.Open task = new MirrorTask.Open(open(CLAIM, false), Optional.empty());
 
-        assertThat(task.refusal(state(Role.PRIMARY, Sync.SOLO)).orElseThrow()).doesNotContain("--accept-loss");
-        assertThat(task.refusal(state(Role.IDLE, Sync.SOLO)).orElseThrow()).contains("--accept-loss");
+        assertThat(task.decide(state(Role.PRIMARY, Sync.SOLO)).refusal().orElseThrow())
+                .doesNotContain("--accept-loss");
+        assertThat(task.decide(state(Role.IDLE, Sync.SOLO)).refusal().orElseThrow())
+                .contains("--accept-loss");
     }
 
     @Test
