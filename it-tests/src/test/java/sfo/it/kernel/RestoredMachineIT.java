@@ -1,0 +1,253 @@
+package sfo.it.kernel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.it.cluster.Cluster;
+import sfo.it.cluster.ClusterSpec;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Shell;
+import sfo.it.cluster.Status;
+import sfo.it.cluster.machine.FenceDevices;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.Engine;
+import sfo.testing.LongTest;
+
+/** Appliances are restored from backups or reinstalled. An older copy is never served or copied over a newer one unasked. */
+@Tag("I4")
+@LongTest
+class RestoredMachineIT extends Scenario {
+    private static final String OUTDATED = "DATA-OUTDATED";
+
+    private LocalRecords records = new LocalRecords(TANK);
+
+    private static ClusterSpec on(Engine engine) {
+        return realServers().engine(engine).disks(64).volume("--size 60M");
+    }
+
+    @Test
+    void aPairOnTheBuiltinMirror() {
+        restoresAPair(Engine.BUILTIN);
+    }
+
+    @Test
+    void aPairOnDrbd() {
+        restoresAPair(Engine.DRBD);
+    }
+
+    @Test
+    void withAWitnessOnTheBuiltinMirror() {
+        serve(on(Engine.BUILTIN).automatic());
+        restoresAfterASitePowerCut();
+    }
+
+    @Test
+    void withAWitnessOnDrbd() {
+        serve(on(Engine.DRBD)
+                .nodes("a", "b", Cluster.WITNESS)
+                .tools("fence_dummy")
+                .beforeStart(FenceDevices::install));
+        a.sfo.must("group set demo --auto-failover on");
+        restoresAfterASitePowerCut();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"xfs", "btrfs", "zfs"})
+    void aRestoredDiskIsRecognisedOnEveryFileSystem(String fileSystem) {
+        serve(on(Engine.BUILTIN).disks(320).volume("--size 310M --fs " + fileSystem));
+        yieldsAfter(a, new Backup(a)::restoreDisk);
+    }
+
+    private void restoresAPair(Engine engine) {
+        serve(on(engine));
+        records.writeAndVerify(a);
+        yieldsAfter(a, new Backup(a)::restoreMachine);
+        resyncsARestoredStandby(b);
+        yieldsAfterAReinstallation(a);
+        goesBackInTimeOnRequest(b);
+        keepsTheNewerReplicaOfAnOwnerThatResumedAlone(b);
+    }
+
+    private void yieldsAfter(Node active, Runnable restore) {
+        Node standby = cluster.peerOf(active);
+        writeOn(active, standby);
+        restore.run();
+        cluster.start();
+        standby.sfo.awaitReason(OUTDATED);
+        standby.sfo.follow(active.sfo.refused(OUTDATED, "resume demo"), OUTDATED);
+        records.writeAndVerify(standby);
+        cluster.awaitReady(standby);
+        assertThat(standby.sfo.status().codes()).doesNotContain("SPLIT-BRAIN-COPY", "MIRROR-DIVERGED");
+    }
+
+    /** The engine's record of the changes starts at the power cut, so it does not cover what the restore has undone. */
+    private void resyncsARestoredStandby(Node active) {
+        Node standby = cluster.peerOf(active);
+        Backup backup = new Backup(standby);
+        active.sh("dd if=/dev/urandom of=" + TANK + "/large bs=1M count=20 conv=fsync");
+        String checksum = active.sh("cksum <" + TANK + "/large");
+        writeOn(active, standby);
+        backup.restoreDisk();
+        cluster.start();
+        cluster.awaitReady(active);
+        active.sfo.whenReady("move demo -y --to " + standby);
+        assertThat(standby.sh("cksum <" + TANK + "/large")).isEqualTo(checksum);
+        records.writeAndVerify(standby);
+        cluster.awaitReady(standby);
+    }
+
+    private void yieldsAfterAReinstallation(Node active) {
+        Node standby = cluster.peerOf(active);
+        active.cutPower();
+        Shell.LOCAL.sh("f='" + active.disk().drive().platter() + "'; truncate -s 0 \"$f\"; truncate -s 64M \"$f\"");
+        active.boot();
+        active.sh(emptyDataDirectory(active));
+        cluster.start();
+        standby.sfo.awaitReason(OUTDATED);
+        active.sfo.refused(OUTDATED, "resume demo --accept-loss");
+        standby.sfo.whenReady("move demo -y --to " + standby);
+        records.writeAndVerify(standby);
+        standby.sfo.awaitReason("MIRROR-MISSING");
+        standby.sfo.must("group replace demo " + active + " " + active + " -y");
+        cluster.awaitReady(standby);
+    }
+
+    private void goesBackInTimeOnRequest(Node active) {
+        Node standby = cluster.peerOf(active);
+        Backup backup = new Backup(active);
+        writeLetter(active, standby, "given-up");
+        backup.restoreDisk();
+        cluster.start();
+        active.sfo.awaitReason(OUTDATED);
+        active.sfo.must("resume demo --accept-loss");
+        assertThat(active.succeeds("test -e " + TANK + "/given-up")).isFalse();
+        records = new LocalRecords(TANK);
+        cluster.awaitReady(active);
+        assertSplitBrainCopyHas(standby, "given-up");
+    }
+
+    /** The restored appliance knows nothing newer, and its own writes soon take its progress past the replica's. */
+    private void keepsTheNewerReplicaOfAnOwnerThatResumedAlone(Node active) {
+        Node standby = cluster.peerOf(active);
+        Backup backup = new Backup(active);
+        writeLetter(active, standby, "unknown-to-the-owner");
+        long newest = storedIndex(standby);
+        standby.cutPower();
+        backup.restoreMachine();
+        active.start();
+        active.sfo.awaitWaiting("sfo resume demo");
+        active.sfo.must("resume demo");
+        records = new LocalRecords(TANK);
+        writeUntil(active, active, newest + 4);
+        cluster.start();
+        standby.sfo.awaitSync("SOLO");
+        active.sfo.awaitDryRun(reply -> reply.codes().contains("MIRROR-DIVERGED"), "move demo --to " + standby);
+        active.sfo.must("undo demo --accept-loss -y");
+        assertSplitBrainCopyHas(standby, "unknown-to-the-owner");
+    }
+
+    private void restoresAfterASitePowerCut() {
+        Node witness = cluster.node(Cluster.WITNESS);
+        awaitProtected(a);
+        Backup ofActive = new Backup(a);
+        writeOn(a, witness);
+        List.of(witness, a, b).forEach(Node::cutPower);
+        ofActive.restoreMachine();
+        cluster.start();
+        b.sfo.awaitServing();
+        records.writeAndVerify(b);
+
+        // Only the witness remembers the newest writes, and its replica record still names the restored standby.
+        awaitProtected(b);
+        Backup ofStandby = new Backup(a);
+        writeOn(b, witness);
+        List.of(witness, b, a).forEach(Node::cutPower);
+        ofStandby.restoreMachine();
+        witness.start();
+        a.start();
+        a.sfo.awaitCheck(check ->
+                check.codes().contains("MIRROR-BEHIND") && !check.codes().contains("NO-MAJORITY"));
+        a.sfo.refused("MIRROR-BEHIND", "failover demo -y");
+        cluster.start();
+        cluster.awaitReady(b);
+        b.sfo.whenReady("move demo -y --to a");
+        records.writeAndVerify(a);
+    }
+
+    private void awaitProtected(Node active) {
+        active.sfo.await("every link holds writes", Status::holdsWrites);
+        cluster.awaitReady(active);
+    }
+
+    private void writeLetter(Node active, Node voter, String name) {
+        active.sh("cd " + TANK + "; echo text of " + name + " >" + name + "; sync " + name + " .");
+        writeOn(active, voter);
+    }
+
+    private static void assertSplitBrainCopyHas(Node member, String name) {
+        until(
+                "a split-brain copy has the letter",
+                () -> member.succeeds("grep -rqaF --include='tank.kept-*' --exclude='*.unfinished' 'text of " + name
+                        + "' '" + member.data() + "'"));
+    }
+
+    private void writeOn(Node active, Node voter) {
+        writeUntil(active, voter, storedIndex(active) + 8);
+    }
+
+    private void writeUntil(Node active, Node voter, long index) {
+        until("the progress reaches " + index, () -> {
+            records.writeAndVerify(active);
+            return storedIndex(voter) >= index;
+        });
+    }
+
+    private static long storedIndex(Node voter) {
+        String text = voter.sh("cat '" + voter.data() + "/progress/demo.json' 2>/dev/null || echo {}");
+        return Json.read(text, JsonNode.class).at("/known/volumes/tank/index").asLong();
+    }
+
+    private static String emptyDataDirectory(Node node) {
+        return "find '" + node.data() + "' -mindepth 1 -delete";
+    }
+
+    /** A copy of a running appliance's data directory and disk, like a snapshot of a virtual machine. */
+    private static final class Backup {
+        private final Node node;
+        private final Path directory;
+        private final Path disk;
+
+        Backup(Node node) {
+            this.node = node;
+            this.directory = node.home().resolve("backup.tar");
+            this.disk = node.home().resolve("backup.img");
+            node.signalAgent("STOP");
+            node.sh("tar --sparse --exclude='*.kept-*' -cf '" + directory + "' -C '" + node.data() + "' .");
+            node.disk().drive().copyFlushed(disk);
+            node.signalAgent("CONT");
+        }
+
+        void restoreDisk() {
+            node.cutPower();
+            Shell.LOCAL.output(
+                    "cp",
+                    "--sparse=always",
+                    disk.toString(),
+                    node.disk().drive().platter().toString());
+        }
+
+        void restoreMachine() {
+            restoreDisk();
+            node.boot();
+            node.sh(emptyDataDirectory(node) + "; tar -xf '" + directory + "' -C '" + node.data() + "'; sync -f '"
+                    + node.data() + "'");
+        }
+    }
+}
