@@ -5,9 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Records a client's errors and the completion time of each successful I/O. Times come from {@link System#nanoTime()}.
@@ -35,6 +37,16 @@ public final class IoLog {
 
     public synchronized List<String> errorsAfter(long nanos) {
         return List.copyOf(errors.tailMap(nanos).values());
+    }
+
+    /** The errors since {@code nanos}, by their time. */
+    public synchronized NavigableMap<Long, String> timedErrorsAfter(long nanos) {
+        return new TreeMap<>(errors.tailMap(nanos, true));
+    }
+
+    /** The end of every successful I/O. */
+    public synchronized NavigableSet<Long> successes() {
+        return new TreeSet<>(good);
     }
 
     /** The end of the latest successful I/O. */

@@ -18,6 +18,7 @@ import sfo.it.cluster.Need;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Status;
 import sfo.it.cluster.Wait;
+import sfo.it.cluster.client.Pings;
 import sfo.it.cluster.machine.LeaseModules;
 import sfo.it.cluster.machine.UserModeLinux;
 import sfo.protocol.model.Engine;

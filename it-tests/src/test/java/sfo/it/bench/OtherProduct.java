@@ -15,6 +15,7 @@ import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.Need;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Unchecked;
+import sfo.it.cluster.client.Pings;
 import sfo.ops.exec.Exec;
 
 /**

@@ -16,6 +16,7 @@ import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Unchecked;
+import sfo.it.cluster.client.Pings;
 
 /** Manual failovers and moves of a group with many shares, half of them NFS and half SMB. */
 public final class ShareBenchmark {

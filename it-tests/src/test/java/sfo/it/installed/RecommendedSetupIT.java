@@ -1,7 +1,11 @@
 package sfo.it.installed;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.it.cluster.client.ClientError.Event.FAILOVER;
+import static sfo.it.cluster.client.ClientError.Event.HANDOVER;
 
+import java.time.Duration;
+import java.util.Locale;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import sfo.it.cluster.ClusterSpec;
@@ -11,7 +15,9 @@ import sfo.it.cluster.Scenario;
 import sfo.it.cluster.Status;
 import sfo.it.cluster.Wait;
 import sfo.it.cluster.client.Applications;
+import sfo.it.cluster.client.ClientError;
 import sfo.it.cluster.client.KernelClient;
+import sfo.it.cluster.client.Pings;
 import sfo.it.cluster.client.Program;
 import sfo.it.cluster.client.Protocol;
 import sfo.it.cluster.installed.ChatService;
@@ -23,7 +29,7 @@ import sfo.testing.LongTest;
 
 /**
  * Executes the manual's production setup with encrypted DRBD on Debian 13 while kernel clients use it. Prints how long
- * the clients wait at each event.
+ * the clients wait at each event. Those times do not decide the test: see {@link ClientError}.
  */
 @Tag("I4")
 @LongTest
@@ -46,22 +52,21 @@ class RecommendedSetupIT extends Scenario {
         a.sfo.must("target create g1 vm --volume tank --size 32M --client 10.77.0.0/24");
         String idleMount = idle.mount(Protocol.NFS4, "export").path();
         idle.sh("echo hello >" + idleMount + "/idle");
+        Pings pings = new Pings(cluster, Duration.ofMillis(100));
         startWriters();
         cluster.awaitReady(a);
 
-        long planned = System.nanoTime();
-        survive("a move to b", b, () -> a.sfo.whenReady("move g1 --to b"));
-        survive("a reboot of b", a, InstalledNode.of(b)::reboot);
-        survive("a reboot of a", b, InstalledNode.of(a)::reboot);
-        assertThat(writers.errors(planned)).isEmpty();
-        survive("an isolation of b", a, () -> {
+        survive("a move to b", HANDOVER, b, pings, () -> a.sfo.whenReady("move g1 --to b"));
+        survive("a reboot of b", HANDOVER, a, pings, InstalledNode.of(b)::reboot);
+        survive("a reboot of a", HANDOVER, b, pings, InstalledNode.of(a)::reboot);
+        survive("an isolation of b", FAILOVER, a, pings, () -> {
             lan().isolate(b);
             a.sfo.awaitServing();
             writers.awaitChanges();
             lan().heal();
         });
-        survive("a power cut of a", b, () -> cutPowerOfHome(chat));
-        survive("an undo on the dashboard", a, () -> {
+        survive("a power cut of a", FAILOVER, b, pings, () -> cutPowerOfHome(chat));
+        survive("an undo on the dashboard", HANDOVER, a, pings, () -> {
             b.sfo.awaitDryRun("undo g1");
             dashboard.act(b, "\"action\": \"undo\", \"group\": \"g1\"");
         });
@@ -95,7 +100,9 @@ class RecommendedSetupIT extends Scenario {
         writers.add(busy.mount(Protocol.ISCSI, "vm").start(Program.APPEND));
         writers.add(busy.mount(Protocol.NFS3, "export").start(Program.APPEND));
         writers.add(busy.mount(Protocol.NFS4, "export").start(Program.CREATE));
-        writers.add(busy.mount(Protocol.SMB, "docs", "guest").start(Program.CREATE));
+        // A drain closes an SMB connection that has been quiet for 0.2 s, and fails a request that crosses the close.
+        // The default pause would end at about that moment.
+        writers.add(busy.mount(Protocol.SMB, "docs", "guest").start(Program.CREATE, Duration.ofMillis(100)));
     }
 
     private void cutPowerOfHome(ChatService chat) {
@@ -110,12 +117,21 @@ class RecommendedSetupIT extends Scenario {
     }
 
     /** Waits until every client writes on the new active appliance, and its peer could take over again. */
-    private void survive(String description, Node active, Runnable event) {
-        writers.observe(description, System.out::println, () -> {
-            event.run();
-            active.sfo.awaitServing();
-            cluster.awaitReady(active);
-            active.sfo.await("the replica vote is in force", Status::holdsWrites);
-        });
+    private void survive(String description, ClientError.Event kind, Node active, Pings pings, Runnable event) {
+        long since = System.nanoTime();
+        try {
+            writers.observe(description, System.out::println, () -> {
+                event.run();
+                active.sfo.awaitServing();
+                cluster.awaitReady(active);
+                active.sfo.await("the replica vote is in force", Status::holdsWrites);
+            });
+            System.out.printf(Locale.ROOT, "  The address was down for %.1f s%n", pings.outage(since) / 1e3);
+        } finally {
+            // Also after a timeout, which CI would repeat: a program that only gets errors causes one.
+            assertThat(writers.errors(since, pings))
+                    .as("client errors in %s", description)
+                    .allMatch(error -> error.isAllowedIn(kind), "allowed by the manual");
+        }
     }
 }

@@ -50,6 +50,10 @@ final class Application implements Workload {
         return log;
     }
 
+    Protocol protocol() {
+        return mount.protocol;
+    }
+
     void launch() {
         Path executable = NativeProgram.compile(mount.client.cluster, Application.class, "application.c", "-lsqlite3");
         List<String> command = mount.client.command(List.of(

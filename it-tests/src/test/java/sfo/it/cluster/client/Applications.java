@@ -50,10 +50,15 @@ public final class Applications {
         }
     }
 
-    /** @param since a value of {@link System#nanoTime} */
-    public List<String> errors(long since) {
+    /**
+     * The errors of the programs on kernel clients.
+     *
+     * @param since a value of {@link System#nanoTime}
+     * @param pings must have started before the programs
+     */
+    public List<ClientError> errors(long since, Pings pings) {
         return programs.stream()
-                .flatMap(program -> program.errors(since).stream())
+                .flatMap(program -> pings.errorsOf((Application) program.workload(), since).stream())
                 .toList();
     }
 

@@ -29,7 +29,7 @@ public final class Mount {
             """;
 
     final KernelClient client;
-    private final Protocol protocol;
+    final Protocol protocol;
     private final String share;
     private final List<String> options;
     private final String path;
