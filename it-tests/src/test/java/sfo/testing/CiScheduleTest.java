@@ -2,10 +2,12 @@ package sfo.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,28 +31,44 @@ class CiScheduleTest {
             """)
     void runsSlicesAfterSlowFixedStepsUntilTheDeadline(
             int sliceSeconds, int deadline, String slice, int exit, String outcomes) throws Exception {
-        Exec.Output run = new Exec()
+        Exec.Output run = run(sliceSeconds, deadline, "slice-*) " + slice);
+
+        assertThat(run.exit()).as("%s", run).isEqualTo(exit);
+        assertThat(outcomes("slice-")).isEqualTo(outcomes);
+    }
+
+    @Test
+    void runsTheRecommendedSetupOnItsImageWithoutTimeForSlices() throws Exception {
+        Exec.Output run = run(0, 4740, "machine-image) touch image ;; recommended) test ! -e image");
+
+        assertThat(run.exit()).as("%s", run).isEqualTo(1);
+        assertThat(outcomes("recommended")).isEqualTo("FAILED");
+    }
+
+    /** @param steps the cases of a shell's case statement on the step's name. Other steps pass */
+    private Exec.Output run(int sliceSeconds, int deadline, String steps) throws Exception {
+        return new Exec()
                 .run(
                         Call.within(Duration.ofMinutes(2)),
                         "sh",
                         "-ec",
                         """
                 cd "$0"; mkdir .ci it-tests; cp "$1" .ci/run
-                printf 'slice-1 AIT\\nslice-2 BIT\\n' >it-tests/slices.txt
-                printf '#!/bin/sh\\ncase $1 in slice-*) %s ;; esac\\n' "$2" | install /dev/stdin .ci/step
+                printf 'recommended RIT\\nslice-1 AIT\\nslice-2 BIT\\n' >it-tests/slices.txt
+                printf '#!/bin/sh\\ncase $1 in %s ;; esac\\n' "$2" | install /dev/stdin .ci/step
                 SFO_CI_LAST_START=0 SFO_CI_SLICE_SECONDS=$3 SFO_CI_DEADLINE=$4 .ci/run
                 """,
                         root.toString(),
                         Path.of("../.ci/run").toRealPath().toString(),
-                        slice,
+                        steps,
                         "" + sliceSeconds,
                         "" + deadline);
+    }
 
-        assertThat(run.exit()).as("%s", run).isEqualTo(exit);
-        assertThat(Files.readAllLines(root.resolve("it-tests/target/ci/last.tsv")).stream()
-                        .filter(line -> line.startsWith("slice-"))
-                        .map(line -> line.split("\t")[1])
-                        .collect(Collectors.joining(" ")))
-                .isEqualTo(outcomes);
+    private String outcomes(String prefix) throws IOException {
+        return Files.readAllLines(root.resolve("it-tests/target/ci/last.tsv")).stream()
+                .filter(line -> line.startsWith(prefix))
+                .map(line -> line.split("\t")[1])
+                .collect(Collectors.joining(" "));
     }
 }

@@ -83,7 +83,9 @@ public final class ContainerNode extends Node {
     }
 
     private static synchronized String image(int version, String packages) {
-        return Distribution.buildImage("debian-image", version, packages).get(0);
+        return Distribution.buildImage(
+                        "debian-image", String.valueOf(version), Distribution.dependencies() + ", " + packages)
+                .get(0);
     }
 
     public static ContainerNode of(Node node) {

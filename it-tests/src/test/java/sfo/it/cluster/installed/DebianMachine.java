@@ -14,9 +14,6 @@ import sfo.it.cluster.machine.UserModeLinux;
 final class DebianMachine extends UserModeLinux {
     private static final int MEMORY_MEBIBYTES = 1024;
 
-    private static final String PACKAGES =
-            "samba, nfs-ganesha, nfs-ganesha-vfs, rpcbind, libnfs-utils, tgt, xfsprogs, btrfs-progs";
-
     private @Nullable Image image;
 
     private record Image(String kernelSystem, String disk) {}
@@ -32,7 +29,7 @@ final class DebianMachine extends UserModeLinux {
 
     private Image image() {
         if (image == null) {
-            List<String> paths = Distribution.buildImage("machine-image", 13, PACKAGES);
+            List<String> paths = Distribution.buildImage("machine-image");
             image = new Image(paths.get(0), paths.get(1));
         }
         return image;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import sfo.it.cluster.Shell;
 import sfo.it.cluster.machine.UserModeLinux;
 import sfo.ops.exec.Exec;
@@ -32,9 +33,9 @@ public final class Distribution {
     }
 
     /** Runs a script of {@code it-tests/bin} that builds a system for the package, and returns the paths that it prints. */
-    static List<String> buildImage(String script, int debian, String packages) {
-        List<String> argv =
-                List.of(CHECKOUT + "/it-tests/bin/" + script, String.valueOf(debian), dependencies() + ", " + packages);
+    static List<String> buildImage(String script, String... arguments) {
+        List<String> argv = Stream.concat(Stream.of(CHECKOUT + "/it-tests/bin/" + script), Stream.of(arguments))
+                .toList();
         Exec.Output built = Shell.LOCAL.exec(IMAGE_LIMIT, argv, "");
         assertThat(built.ok()).as("%s: %s", script, built).isTrue();
         return built.out().lines().toList();
@@ -48,10 +49,10 @@ public final class Distribution {
     }
 
     /**
-     * The packages that apt would download with the product. The image includes them, because the machines cannot reach
+     * The packages that apt would download with the product. The image includes them, because a container cannot reach
      * a package mirror.
      */
-    private static String dependencies() {
+    static String dependencies() {
         return Shell.LOCAL.output("dpkg-deb", "--show", "--showformat=${Depends}, ${Recommends}", PACKAGE.toString());
     }
 }
