@@ -1,4 +1,5 @@
 package sfo.it.kernel;
+import sfo.it.cluster.machine.LeaseModules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,7 +21,7 @@ class HungDrbdDiskIT extends Scenario {
 
     @Test
     void theStandbyTakesOverAndTheApplianceRejoins() {
-        serve(Machines.withDisks(32).nodes("a", "b", Cluster.WITNESS).group("--lease 5"));
+        serve(Machines.withDisks(32).nodes("a", "b", Cluster.WITNESS).group("--lease 5").beforeStart(LeaseModules::install));
         a.sfo.must("cdp create demo/tank --engine drbd"
                 + Machines.backings(cluster, a.disk().device()));
         a.sfo.must("group set demo --auto-failover on");

@@ -16,7 +16,7 @@ class UnreplicatedChangeIT extends Scenario {
     void aChangeWithoutAWarningSurvives() {
         serve(simulatedHosts());
 
-        assertThat(a.sfo.must("share set demo s --read-only --json").codes()).doesNotContain(WARNING);
+        assertThat(a.sfo.must("share set demo s --read-only").codes()).doesNotContain(WARNING);
         cluster.failOverTo(b);
 
         assertThat(b.sfo.status().group().at("/definition/shares").findValuesAsText("readOnly"))
@@ -34,7 +34,7 @@ class UnreplicatedChangeIT extends Scenario {
                 "group set demo --durability relaxed -y",
                 "maintenance on b -y",
                 "maintenance off b -y")) {
-            assertThat(a.sfo.must(change + " --json").codes()).as(change).contains(WARNING);
+            assertThat(a.sfo.must(change).codes()).as(change).contains(WARNING);
         }
         a.cutPower();
         b.start();
