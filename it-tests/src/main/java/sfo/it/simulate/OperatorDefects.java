@@ -76,6 +76,7 @@ final class OperatorDefects {
                                         state,
                                         known -> known.withLease(Optional.empty()),
                                         state.autoStop(),
+                                        state.replicas(),
                                         state.replicasSettled())
                                 : state,
                         memory,
