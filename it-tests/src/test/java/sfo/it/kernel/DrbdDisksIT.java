@@ -18,6 +18,7 @@ import sfo.testing.LongTest;
 /** Managed DRBD on used, unequal and lost disks, and across orderly shutdowns. */
 @LongTest
 class DrbdDisksIT extends Scenario {
+    private static final String RESOURCE = "sfo-demo.tank";
     private static final String DISK = "/dev/loop20";
     private static final String LARGE_SECTORS = "/dev/loop21";
     private final LocalRecords records = new LocalRecords(TANK);
@@ -180,10 +181,8 @@ class DrbdDisksIT extends Scenario {
         awaitKernelMessage("Resync aborted");
         a.sfo.awaitSync("FAILED");
         a.sfo.awaitReason("NOT-SERVED");
-        assertThat(b.sfo.status().mirror().path("sync").asText()).isIn("LOST", "OUTDATED", "SOLO");
+        assertThat(b.sfo.status().mirror().path("sync").asText()).isIn("LOST", "OUTDATED");
         repairAndResume();
-        b.sfo.awaitSync("SOLO");
-        a.sfo.must("undo demo --accept-loss");
         a.sfo.await("every link holds writes", Status::holdsWrites);
         cluster.awaitReady(a);
 
@@ -216,6 +215,80 @@ class DrbdDisksIT extends Scenario {
         cluster.awaitReady(a);
         a.sfo.whenReady("move demo -y");
         records.verify(b);
+    }
+
+    @Test
+    void theCurrentCopyIsServedAfterBothDisksHaveFailed() {
+        serveTank();
+        a.disk().failWrites();
+        records.writeAndVerify(a);
+        a.sfo.awaitReason("DISK-DETACHED");
+        b.disk().failWrites();
+        a.sh("! dd if=/dev/zero of=" + TANK + "/lost count=1 conv=fsync");
+        b.sfo.awaitSync("FAILED");
+
+        a.disk().repair();
+        b.disk().repair();
+        b.sfo.awaitSync("LOST");
+        a.sfo.whenReady("move demo -y");
+        records.writeAndVerify(b);
+        cluster.awaitMirrors(b, a);
+    }
+
+    @Test
+    void aDiskThatFailsWithoutAnAgentLosesNothing() {
+        serveTank();
+        // A resource that an earlier release started has no failure handler.
+        a.killAgent();
+        a.sh("drbdadm -- --on-io-error=detach disk-options " + RESOURCE);
+        cluster.start();
+        Wait.until(
+                "the handler is enabled",
+                () -> a.output("drbdsetup", "show", RESOURCE),
+                it -> it.contains("call-local"));
+        cluster.awaitReady(a);
+
+        // The disk fails as a resync starts. No agent has seen the link fail, and the kernel log is gone.
+        cluster.members().forEach(Node::killAgent);
+        lan().unplug(b, Switch.storage(b));
+        records.writeAndVerify(a);
+        failSuperblock();
+        lan().heal();
+        awaitKernelMessage("Resync aborted");
+        Wait.until("the link is cut", () -> a.output("drbdadm", "cstate", RESOURCE), it -> it.contains("StandAlone"));
+        printHandlerLog();
+        a.sh("! dd if=/dev/zero of=" + TANK + "/lost count=1 conv=fsync");
+        cluster.members().forEach(member -> member.sh("dmesg --clear"));
+        cluster.start();
+        a.sfo.awaitReason("NOT-SERVED");
+        a.sfo.refused("MIRROR-BEHIND", "move demo -y");
+        repairAndResume();
+        cluster.awaitMirrors(a, b);
+
+        // The disk fails, clients continue on the replica, and the appliance reboots with a disk that looks current.
+        a.killAgent();
+        a.disk().failWrites();
+        records.writeAndVerify(a);
+        printHandlerLog();
+        a.cutPower();
+        cluster.start();
+        a.sfo.awaitSync("FAILED");
+        a.sfo.whenReady("move demo -y");
+        records.writeAndVerify(b);
+        cluster.awaitMirrors(b, a);
+    }
+
+    private void serveTank() {
+        serve(Machines.withDisks(32));
+        a.sfo.must("cdp create demo/tank --engine drbd"
+                + Machines.backings(cluster, a.disk().device()));
+        records.writeAndVerify(a);
+        cluster.awaitReady(a);
+    }
+
+    /** The times show how long the failure handler takes, which the manual states. */
+    private void printHandlerLog() {
+        System.out.print(a.sh("dmesg | grep -e '-> Failed' -e local-io-error -e '-> Disconnecting'"));
     }
 
     /** Makes the disk fail at the next change of the connection, which DRBD records in the disk's last block. */

@@ -24,7 +24,8 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.ToolOutput;
-import sfo.ops.volume.drbd.DrbdStatus;
+import sfo.ops.volume.drbd.DrbdEvents;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.SubvolumeTree;
 import sfo.ops.volume.state.MirrorRecord;
@@ -153,7 +154,7 @@ public final class StorageScanner {
     }
 
     private static FoundView resource(String name, String events, Map<String, String> mounted) {
-        Optional<DrbdStatus> now = DrbdStatus.parse(events);
+        Optional<DrbdStatus> now = DrbdEvents.parse(events);
         Matcher device = DEVICE.matcher(events);
         if (now.isEmpty() || !device.find()) {
             return new FoundView(
@@ -176,7 +177,8 @@ public final class StorageScanner {
                 Volume.DRBD + name,
                 bytes,
                 type,
-                now.get().role() + ", " + now.get().disk() + ", " + now.get().connection(),
+                (now.get().isPrimary() ? "Primary, " : "Secondary, ")
+                        + now.get().disk() + ", " + now.get().connection(),
                 against);
     }
 

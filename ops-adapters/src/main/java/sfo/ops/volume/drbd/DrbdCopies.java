@@ -11,6 +11,7 @@ import sfo.ops.volume.Backing;
 import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.drbd.DrbdLayer.Use;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;

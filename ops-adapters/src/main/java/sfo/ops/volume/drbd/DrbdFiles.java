@@ -53,6 +53,8 @@ public record DrbdFiles(
         Path etc,
         Path run,
         Path driver) {
+    static final Path DRIVER = Path.of("/proc/drbd");
+
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String SECRET = "[0-9a-f]{48}";
     /** The largest rate that DRBD accepts, in KiB/s. */
@@ -84,7 +86,7 @@ public record DrbdFiles(
                 settings.data().resolve("drbd"),
                 Path.of("/etc/drbd.d"),
                 settings.run().resolve("drbd").toAbsolutePath(),
-                Path.of("/proc/drbd"));
+                DRIVER);
     }
 
     Path stub(Volume volume) {
@@ -93,6 +95,16 @@ public record DrbdFiles(
 
     private Path resourceFile(Volume volume) {
         return run.resolve(DrbdVolume.resource(volume) + ".res");
+    }
+
+    /** See {@link DrbdFailureHandler}. */
+    Path handlerFile(Volume volume) {
+        return run.resolve(DrbdVolume.resource(volume) + ".on-io-error");
+    }
+
+    /** Names the connection on which both disks were last seen up to date. */
+    Path linkFile(Volume volume) {
+        return run.resolve(DrbdVolume.resource(volume) + ".link");
     }
 
     private Path secretFile(String group, Volume volume) {
@@ -256,14 +268,18 @@ public record DrbdFiles(
         long rate = resyncLimit == 0 ? MAX_RATE : Math.max(250, Math.min(MAX_RATE, resyncLimit >> 10));
         String fencing = "fencing " + (local.holds() ? "resource-and-stonith" : "dont-care") + ";";
         boolean version9 = isVersion9();
-        // Override any fence-peer handler in the host's common section, which might let a frozen primary continue.
+        // Override the host's common section, whose fence-peer handler might let a frozen primary continue, and which
+        // might turn flushes off.
         return String.format(
                 Locale.ROOT,
                 """
             # Written by simple-failover. Changes are overwritten.
             # Peer: %s
             resource "%s" {%s
-              handlers { fence-peer "exit 1"; }
+              handlers {
+                fence-peer "exit 1";
+                local-io-error "/bin/sh '%s'";
+              }
               net {
                 protocol C;
                 cram-hmac-alg sha256;
@@ -279,7 +295,9 @@ public record DrbdFiles(
                 after-sb-2pri disconnect;%s
               }
               disk {
-                on-io-error detach;%s
+                on-io-error call-local-io-error;%s
+                disk-flushes yes;
+                md-flushes yes;
                 al-extents 6007;
                 c-plan-ahead 10;
                 c-fill-target 2M;
@@ -292,6 +310,7 @@ public record DrbdFiles(
                 peer,
                 DrbdVolume.resource(volume),
                 version9 ? "\n  options { auto-promote no; }" : "",
+                handlerFile(volume),
                 secretOfPair(volume, secret, pair),
                 version9 ? "\n    " + fencing : "",
                 version9 ? "" : "\n    " + fencing,
@@ -323,6 +342,8 @@ public record DrbdFiles(
             delete(stub(volume));
         }
         delete(resourceFile(volume));
+        delete(handlerFile(volume));
+        delete(linkFile(volume));
     }
 
     void forgetSecret(String group, Volume volume) throws HostException {

@@ -57,14 +57,6 @@ final class DrbdFindings {
         return reasons;
     }
 
-    static Reason noQuorum(String resource) {
-        return ReasonCode.DRBD_NO_QUORUM.blocks(
-                "DRBD resource " + resource + " has no quorum on this appliance and cannot be promoted",
-                "Run drbdadm adjust " + resource
-                        + " on every DRBD node. If the other appliance is off, run here: drbdsetup"
-                        + " resource-options " + resource + " --quorum=off");
-    }
-
     private static boolean needsEveryNode(String quorum, int nodes) {
         return quorum.equals("all")
                 || quorum.equals(String.valueOf(nodes))

@@ -13,6 +13,7 @@ import sfo.ops.volume.Backing;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.drbd.kernel.DrbdSuperblock;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
 

@@ -15,6 +15,8 @@ import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.disk.DriverRecovery;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.Thaw;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.Volume;
 
@@ -52,7 +54,7 @@ final class DrbdHealth implements VolumeHealth {
 
     /**
      * Reports a disk that has failed earlier. DRBD detaches a disk at its first error, and a standby reattaches it. The
-     * disk may still have bad sectors, so the fault remains until the disk has been resynced and read in full.
+     * disk may still have bad sectors, so the fault remains until the disk is consistent and has been read in full.
      */
     Optional<Fault> earlierErrors(DrbdStatus status, long now) {
         if (!status.isDetached()) {
@@ -61,7 +63,7 @@ final class DrbdHealth implements VolumeHealth {
         return backing.map(DiskProbe::path).flatMap(disk -> {
             if (now - attachedAt > DETACHED_FOR_GOOD.toNanos()) {
                 side.errors.record(disk, DiskErrors.Failure.READ, "DRBD has had to detach it");
-            } else if (status.isEqual()) {
+            } else if (status.isEqual() || (!status.isPrimary() && status.isConsistent())) {
                 side.errors.testReads(disk, volume, now);
             }
             // Do not report earlier errors on a primary. If its disk fails again, DRBD serves the clients from the
@@ -141,7 +143,7 @@ final class DrbdHealth implements VolumeHealth {
                 side.detached.set();
                 side.admin(volume, call, "detach", "--force");
             } else if (!now.get().isConsistent() && !now.get().isConnected()) {
-                side.hold.thaw(volume, now.get(), call);
+                new DrbdHost(side, volume, call).apply(new Thaw());
             } else {
                 waits = hung;
             }

@@ -8,9 +8,9 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Suspension;
-import sfo.ops.volume.DeviceUsers;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.PrimaryRole;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.MirrorState;
@@ -21,7 +21,7 @@ import sfo.protocol.model.Volume;
 
 /**
  * The write hold of a managed resource (ADR 0011). With {@code fencing resource-and-stonith}, the kernel freezes a
- * primary that loses its replica, until {@link #release} is called or the replica reconnects. Fencing is enabled only
+ * primary that loses its replica, until its writes are released or the replica reconnects. Fencing is enabled only
  * while the replica is connected, because DRBD would refuse to promote a disconnected resource that has it enabled.
  * Call with the monitor of the {@link DrbdVolume} held.
  */
@@ -38,6 +38,7 @@ final class DrbdHold {
 
     private boolean frozen;
     private boolean unsupported;
+    private boolean lacksHandler;
 
     DrbdHold(DrbdVolume side) {
         this.side = side;
@@ -68,14 +69,7 @@ final class DrbdHold {
      * Enables the write hold on a primary whose replica has caught up. If this returns true, {@code now} is outdated.
      */
     boolean follow(Volume volume, DrbdStatus now, Call call) throws HostException {
-        if (armed.isEmpty() && now.isDetached()) {
-            // Assume the requested setting. DRBD 8.4 stores it with the disk, so it cannot be read while the disk is
-            // detached.
-            armed = wanted.map(hold -> hold && now.isPrimary());
-        } else if (armed.isEmpty()) {
-            armed = Optional.of(side.running(volume, call).fences());
-            side.publish(volume);
-        }
+        readSettings(volume, now, call);
         MirrorRecord record = side.file.need();
         if (frozen && !now.frozen() && now.isConnected()) {
             // DRBD reconnected by itself. Rename the link, so that a pending release does not apply to it.
@@ -89,12 +83,38 @@ final class DrbdHold {
         return true;
     }
 
-    /** @param connected whether the replica is connected and up to date */
-    void beforePromotion(Volume volume, DrbdStatus now, boolean connected, Call call) throws HostException {
-        follow(volume, now, call);
-        if (connected && isWanted()) {
+    /** Reads the kernel's settings once, and enables the failure handler of a resource that an earlier release started. */
+    private void readSettings(Volume volume, DrbdStatus now, Call call) throws HostException {
+        if (armed.isEmpty() && now.isDetached()) {
+            // Assume the requested setting. DRBD 8.4 stores it with the disk, so it cannot be read while the disk is
+            // detached.
+            armed = wanted.map(hold -> hold && now.isPrimary());
+        } else if (armed.isEmpty()) {
+            DrbdSettings running = side.running(volume, call);
+            armed = Optional.of(running.fences());
+            lacksHandler = !running.callsHandler();
+            side.publish(volume);
+        }
+        // New options are written to the disk, which may hang while the primary is frozen.
+        if (lacksHandler && !now.isDetached() && !now.frozen()) {
+            side.admin(volume, call, "disk-options");
+            lacksHandler = false;
+        }
+    }
+
+    /** Enables the write hold if it is wanted. Call only while the replica is connected and up to date. */
+    void enable(Volume volume, DrbdStatus now, Call call) throws HostException {
+        readSettings(volume, now, call);
+        if (isWanted()) {
             arm(volume, call);
-        } else if (!now.isDetached()) {
+        } else {
+            disable(volume, now, call);
+        }
+    }
+
+    void disable(Volume volume, DrbdStatus now, Call call) throws HostException {
+        readSettings(volume, now, call);
+        if (!now.isDetached()) {
             set(volume, false, call);
         }
     }
@@ -129,24 +149,6 @@ final class DrbdHold {
         }
     }
 
-    /** Lets the frozen writes complete. The agents connect the resource again, under a new link. */
-    void release(String link, boolean discardable, Call call) throws HostException {
-        MirrorRecord record = side.file.need();
-        Volume volume = record.volume();
-        Optional<DrbdStatus> now = side.status(volume, call).filter(DrbdStatus::frozen);
-        if (now.isEmpty() || !record.session().equals(link)) {
-            return;
-        }
-        if (discardable && record.sync() == Sync.REPLICATING) {
-            side.discardable.set();
-        } else if (!side.discardable.isSet()) {
-            side.file.save(record.in(Sync.SOLO, RecordStamps.now()));
-        }
-        thaw(volume, now.get(), call);
-        side.file.save(side.file.need().linked("", "", Optional.empty()));
-        set(volume, false, call);
-    }
-
     /**
      * See {@link Mirror#endLink}. The write hold is disabled first, so that the disconnect does not freeze the primary.
      */
@@ -179,20 +181,7 @@ final class DrbdHold {
         side.adminReplica(record.volume(), call, "disconnect");
     }
 
-    /** Thaws a primary whose device is not open, and which therefore has no waiting writes. */
-    void thawUnused(Volume volume, DrbdStatus now, Call call) throws HostException {
-        if (DeviceUsers.of(DrbdMirror.managedDevice(volume)).isPresent()) {
-            throw new HostException("volume " + volume.name() + " is in use, and its writes wait for the replica vote");
-        }
-        if (side.file.need().sync() == Sync.REPLICATING) {
-            // DRBD counts the thaw as a write. No client has written, so mark that write as discardable.
-            side.discardable.set();
-        }
-        thaw(volume, now, call);
-    }
-
-    void thaw(Volume volume, DrbdStatus now, Call call) throws HostException {
-        side.hangUp(volume, now, call);
+    void resume(Volume volume, Call call) throws HostException {
         side.admin(volume, call, "resume-io");
         frozen = false;
     }

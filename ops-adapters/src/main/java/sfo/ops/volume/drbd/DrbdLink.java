@@ -5,6 +5,8 @@ import java.util.Map;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Connection;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Volume;
 
@@ -60,7 +62,7 @@ final class DrbdLink {
     boolean followAddresses(Volume volume, DrbdStatus now, Call call) throws HostException {
         Map<String, String> current = side.files().addresses().get();
         // Skip a detached disk, because drbdadm adjust would attach it without any checks.
-        if (current.equals(addresses) || now.isDetached() || !now.connection().equals("Connecting")) {
+        if (current.equals(addresses) || now.isDetached() || now.connection() != Connection.CONNECTING) {
             return false;
         }
         side.publish(volume);

@@ -38,9 +38,20 @@ import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.VolumeHealth;
+import sfo.ops.volume.drbd.rules.Confirmation;
+import sfo.ops.volume.drbd.rules.DiskRetry;
+import sfo.ops.volume.drbd.rules.Distrust;
+import sfo.ops.volume.drbd.rules.DrbdFacts;
+import sfo.ops.volume.drbd.rules.DrbdStates;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
+import sfo.ops.volume.drbd.rules.Observation;
+import sfo.ops.volume.drbd.rules.Opening;
+import sfo.ops.volume.drbd.rules.WriteRelease;
 import sfo.ops.volume.fs.FileSystemFreeze;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.state.Claims;
+import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.ops.volume.state.RecordStamps;
@@ -62,6 +73,7 @@ import sfo.protocol.plan.Resource;
 public final class DrbdMirror implements Mirror, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DrbdMirror.class);
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration REATTACH_TIMEOUT = Duration.ofSeconds(30);
     /**
      * The pause between key exchanges. The agent repeats {@link #connect} as soon as it returns, so a blocked port
      * would otherwise cause a busy loop.
@@ -380,10 +392,11 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 if (record.isEmpty()) {
                     return;
                 }
+                retryDisk(side, record.get().volume());
                 if (!told.test(record.get())
                         && record.equals(side.looked)
                         && !isOverdue(side, record.get().volume())) {
-                    if (DrbdStates.isFollowing(record.get())) {
+                    if (DrbdFacts.isFollowing(record.get())) {
                         side.file.alive(RecordStamps.now());
                     }
                     return;
@@ -402,6 +415,22 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         }
         String[] names = name.split("/", 2);
         listeners.forEach(listener -> listener.accept(names[0], names[1]));
+    }
+
+    /** The kernel reports the result as an event. */
+    private static void retryDisk(DrbdVolume side, Volume volume) {
+        if (side.isRetryDue()
+                && side.reported
+                        .filter(now -> now.isDetached() && !now.isPrimary())
+                        .isPresent()) {
+            try {
+                new DrbdHost(side, volume, Call.within(REATTACH_TIMEOUT)).apply(new DiskRetry());
+            } catch (HostException e) {
+                LOG.info("The disk of {}/{} is still unusable: {}", side.file.group, volume.name(), e.getMessage());
+            } finally {
+                side.onRetried();
+            }
+        }
     }
 
     /** Whether an inspection is due because of a change for which the kernel sends no event. */
@@ -487,14 +516,18 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 side.disk.forget();
             }
             DrbdStatus now = side.up(volume, call);
-            boolean alone = !source && !ours && !now.isConnected() && side.wroteAlone(volume, call);
+            boolean alone = !source
+                    && !ours
+                    && !now.isConnected()
+                    && !now.isDetached()
+                    && side.wroteAlone(volume, call) != Evidence.NO;
             Optional<String> unfit = DrbdStates.unfit(
                     DrbdVolume.resource(volume), now, ours, alone, alone && side.hasDiverged(volume, now, call));
             if (unfit.isPresent()) {
                 throw new HostException(unfit.get());
             }
             if (!ours && now.isStandAlone()) {
-                if (now.disk().equals("Diskless")) {
+                if (now.disk() == Disk.DISKLESS) {
                     // Refuse a detached resource, because connecting would attach the disk without any checks.
                     String resource = DrbdVolume.resource(volume);
                     throw new HostException(
@@ -560,7 +593,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             // Offer no key during a handover, which keeps the existing connection and its keys.
             Optional<String> key =
                     volume.hasTunnel() && !equal ? Optional.of(side.tunnel.publicKey(volume, call)) : Optional.empty();
-            String session = new DrbdReplica(exec, side, volume).open(claim, call);
+            String session = open(side, volume, claim, call);
             return new Target(
                     volume.name(),
                     address,
@@ -569,6 +602,21 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                     key,
                     side.nodeId.get(volume));
         }
+    }
+
+    /** Returns the name of the session. */
+    private static String open(DrbdVolume side, Volume volume, Claim claim, Call call) throws HostException {
+        if (volume.managedDrbd().isPresent()) {
+            side.file.need().refuseFormerDisk(side.files().self(), volume);
+        }
+        var host = new DrbdHost(side, volume, Optional.of(claim), call);
+        DrbdFacts facts = host.facts();
+        if (!facts.is(DrbdStatus::isPrimary)) {
+            Claims.refuseStale(facts.record(), claim);
+        }
+        MirrorRecord opened = DrbdExecutor.run(host, new Opening(claim), facts).record();
+        side.link.onInvited(claim);
+        return opened.session();
     }
 
     @Override
@@ -597,16 +645,8 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
         DrbdVolume side = side(group, volume.name());
         synchronized (side) {
-            MirrorRecord record = side.file.need();
-            Claims.refuseStale(record, claim);
-            if (side.status(volume, call)
-                            .filter(now -> now.isEqual() || now.hasEveryWrite())
-                            .isPresent()
-                    && record.role() != Role.PRIMARY) {
-                side.file.save(record.under(claim)
-                        .linked(link, "", Optional.empty())
-                        .as(Role.SECONDARY, Sync.REPLICATING, RecordStamps.now()));
-            }
+            Claims.refuseStale(side.file.need(), claim);
+            new DrbdHost(side, volume, call).apply(new Confirmation(claim, link));
         }
     }
 
@@ -614,7 +654,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     public void distrustReplica(String group, Volume volume, boolean ahead, Call call) throws HostException {
         DrbdVolume side = side(group, volume.name());
         synchronized (side) {
-            new DrbdReplica(exec, side, volume).distrust(ahead, call);
+            new DrbdHost(side, volume, call).apply(new Distrust(ahead));
         }
     }
 
@@ -654,12 +694,13 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         synchronized (side) {
             MirrorRecord record = side.file.need();
             Claims.refuseStale(record, claim);
-            DrbdStatus now = side.up(volume, call);
-            if (!now.isPrimary()) {
+            DrbdFacts facts = new DrbdHost(side, volume, call).facts();
+            if (!facts.is(DrbdStatus::isPrimary)) {
                 throw new HostException("volume " + volume.name()
                         + " is not primary on this appliance, so it cannot be mirrored from here");
             }
-            if (side.mustStayDisconnected(volume, now, call)) {
+            DrbdStatus now = facts.status().orElseThrow();
+            if (Observation.mustStayDisconnected(facts)) {
                 throw new HostException(
                         "the disk of volume " + volume.name() + " has failed, and its replica is outdated");
             }
@@ -722,7 +763,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             throws HostException {
         DrbdVolume side = side(group, volume.name());
         synchronized (side) {
-            side.hold.release(link, discardable, call);
+            new DrbdHost(side, side.file.need().volume(), call).apply(new WriteRelease(link, discardable));
         }
     }
 

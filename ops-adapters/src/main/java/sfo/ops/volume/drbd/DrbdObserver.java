@@ -6,6 +6,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.volume.drbd.rules.DrbdFacts;
+import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
+import sfo.ops.volume.drbd.rules.DrbdStates;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.Marker;
+import sfo.ops.volume.drbd.rules.Observation;
+import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.MirrorState;
@@ -25,47 +32,46 @@ record DrbdObserver(DrbdVolume side) {
     MirrorState examine(Call call) throws HostException {
         Volume volume = side.file.need().volume();
         boolean managed = side.backing(volume).isPresent();
-        Optional<DrbdStatus> now = side.status(volume, call);
-        if (managed && now.isPresent() && adjust(volume, now.get(), call)) {
-            now = side.status(volume, call);
+        var host = new DrbdHost(side, volume, call);
+        var handler = new DrbdFailureHandler(side, volume);
+        String sockets = managed ? handler.sockets() : "";
+        DrbdFacts facts = host.facts();
+        if (managed && facts.status().isPresent()) {
+            handler.follow(facts.status().get(), sockets);
+            facts = adjust(facts, call) ? host.facts() : facts.withStored(side.file.need(), facts.markers());
         }
-        if (now.isPresent() && !now.get().isStandAlone() && side.mustStayDisconnected(volume, now.get(), call)) {
-            LOG.warn("Disconnecting {}: its disk failed before the replica was resynced", DrbdVolume.resource(volume));
-            side.hangUp(volume, now.get(), call);
-            side.file.save(side.file.need().in(Sync.SOLO, RecordStamps.now()));
-            now = side.status(volume, call);
-        }
-        now = now.map(status -> isStaleReplica(volume, status, call) ? status.outdated() : status);
-        if (now.isPresent()) {
-            noteDisk(now.get(), call);
-        }
-        MirrorRecord record = side.file.need();
-        Optional<String> unusable = managed ? unusable(record, now, call) : Optional.empty();
-        MirrorState is = unusable.isPresent()
-                ? record.state(
-                        record.role() == Role.PRIMARY ? Role.IDLE : record.role(), Sync.FAILED, 0, unusable.get())
-                : side.state(record, now, call);
-        record(record, is, call);
-        record = side.file.need();
-        if (managed && now.isPresent()) {
-            side.older(volume).follow(record, now.get(), call);
-        }
-        return described(
-                record.state(is.role(), is.sync(), is.bytesBehind(), is.detail())
-                        .withResync(is.resync()),
-                now,
-                call);
+        facts = DrbdExecutor.run(host, new Observation(), facts);
+        DrbdStates.State is = state(facts, call);
+        follow(facts, is, call);
+        return described(facts, is, call);
     }
 
-    private boolean isStaleReplica(Volume volume, DrbdStatus now, Call call) {
-        return now.hasEveryWrite() && now.isPeerDetached() && side.skippedResync(volume, now, call);
+    private DrbdStates.State state(DrbdFacts facts, Call call) {
+        Volume volume = facts.volume();
+        boolean managed = side.backing(volume).isPresent();
+        // Skip the identity check in state SOLO, because its error would hide the replica's diverged writes.
+        if (managed
+                && facts.status().isEmpty()
+                && facts.record().sync() != Sync.SOLO
+                && facts.wroteAlone() == Evidence.UNKNOWN) {
+            try {
+                side.disk.requireSame(volume, call);
+            } catch (HostException e) {
+                return DrbdStates.unusable(facts.record(), String.valueOf(e.getMessage()));
+            }
+        }
+        boolean expectsLink = !managed
+                || (facts.is(DrbdStatus::isPrimary) && !facts.record().session().isEmpty());
+        return DrbdStates.of(facts, expectsLink && facts.is(now -> side.hasDiverged(volume, now, call)));
     }
 
     /**
      * Applies the changes that the resource's current status calls for. Returns whether the kernel's state may have
      * changed as a result.
      */
-    private boolean adjust(Volume volume, DrbdStatus now, Call call) throws HostException {
+    private boolean adjust(DrbdFacts facts, Call call) throws HostException {
+        Volume volume = facts.volume();
+        DrbdStatus now = facts.status().orElseThrow();
         side.interrupted |= !now.isEqual();
         if (now.isVerifying()) {
             side.mayHaveVerified = true;
@@ -75,14 +81,10 @@ record DrbdObserver(DrbdVolume side) {
                 side.adminReplica(volume, call, "--", "--verify-alg=", "net-options");
             }
         }
-        boolean uninvited = side.link.isUninvited(volume, now);
-        if (uninvited) {
-            side.hangUp(volume, now, call);
-        }
         boolean armed = side.hold.follow(volume, now, call);
         // This must run after hold.follow(), which copies the kernel's write hold setting to the resource file.
         // Otherwise drbdadm could apply an outdated setting from that file.
-        boolean moved = !uninvited && followAddresses(volume, now, call);
+        boolean moved = !facts.has(Condition.UNINVITED) && followAddresses(volume, now, call);
         boolean verifies = side.protection.follow(volume, now, call);
         boolean repairs = !verifies
                 && hasDifferences(now)
@@ -91,7 +93,7 @@ record DrbdObserver(DrbdVolume side) {
         if (repairs) {
             copyDifferences(volume, call);
         }
-        return armed || moved || verifies || uninvited || repairs;
+        return armed || moved || verifies || repairs;
     }
 
     /** Whether a finished verification has marked blocks as out of sync. */
@@ -124,89 +126,40 @@ record DrbdObserver(DrbdVolume side) {
         }
     }
 
-    /**
-     * Records a detached disk. A failed disk may be unable to mark itself outdated, and would look current after a
-     * reboot.
-     */
-    private void noteDisk(DrbdStatus now, Call call) throws HostException {
-        MirrorRecord record = side.file.need();
-        if (now.isEqual()) {
-            side.detached.clear();
-            side.discardable.clear();
-            side.distrusted.clear();
-        } else if (now.isPrimary() && now.peerHasEveryWrite()) {
-            side.detached.set();
-        } else if (side.dependsOnMetadata(record) && side.detachedWhileFrozen(record.volume(), now, call)) {
-            // The disk outlived the link, so it has missed no write and may be attached again.
-            side.discardable.set();
-        } else if (now.isDetached() && record.role() == Role.SECONDARY && record.sync() == Sync.REPLICATING) {
-            side.file.save(record.in(Sync.OUTDATED, RecordStamps.now()));
-        } else if (now.isInconsistent() && !now.isPrimary()) {
-            // Our marker is no longer needed, because DRBD's own metadata now marks the disk as unusable.
-            side.detached.clear();
-        }
-    }
-
-    /**
-     * Why the disk of an idle replica cannot be served. Skips the disk's identity check in state SOLO, because that
-     * error would hide the replica's diverged writes.
-     */
-    private Optional<String> unusable(MirrorRecord record, Optional<DrbdStatus> now, Call call) {
-        if (now.filter(status -> status.isPrimary() || status.isDetached()).isPresent()) {
-            return Optional.empty();
-        }
-        if (side.detached.isSet()) {
-            return Optional.of(DrbdPrimary.missedWrites(side));
-        }
-        try {
-            if (now.isEmpty() && record.sync() != Sync.SOLO) {
-                side.disk.requireSame(record.volume(), call);
-            }
-            return Optional.empty();
-        } catch (HostException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
-        }
-    }
-
-    private void record(MirrorRecord record, MirrorState is, Call call) throws HostException {
+    /** Updates the time of the last contact, the disk's identity and the older copy. */
+    private void follow(DrbdFacts facts, DrbdStates.State is, Call call) throws HostException {
+        Volume volume = facts.volume();
         if (is.sync() == Sync.REPLICATING || (is.role() == Role.SECONDARY && is.sync() == Sync.CLEAN)) {
             side.file.alive(RecordStamps.now());
         }
         boolean holdsVolume = is.sync() == Sync.REPLICATING || (is.role() == Role.PRIMARY && is.sync() != Sync.FAILED);
-        if (holdsVolume && !side.detached.isSet()) {
+        if (holdsVolume && !facts.has(Marker.DETACHED)) {
             try {
-                side.disk.learn(record.volume(), call);
+                side.disk.learn(volume, call);
             } catch (HostException e) {
-                // Only warn, because the state must still be recorded below. The next probe tries again.
-                LOG.warn("Cannot record the disk identity of {}/{}: {}", is.group(), is.volume(), e.getMessage());
+                // Only warn, because the state must still be reported. The next probe tries again.
+                LOG.warn(
+                        "Cannot record the disk identity of {}/{}: {}", side.file.group, volume.name(), e.getMessage());
             }
         }
-        boolean ended = record.role() == Role.PRIMARY && is.role() != Role.PRIMARY;
-        boolean acknowledgesNothing =
-                is.sync() == Sync.BLOCKED || (is.role() == Role.PRIMARY && side.discardable.isSet());
-        if (ended || acknowledgesNothing || is.sync() == Sync.FAILED || is.sync() == record.sync()) {
-            return;
+        if (side.backing(volume).isPresent() && facts.status().isPresent()) {
+            side.older(volume).follow(facts.record(), facts.status().get(), call);
         }
-        boolean stillBehind = (is.sync() == Sync.SYNCING && record.sync() == Sync.SOLO)
-                || (is.sync() == Sync.INCONSISTENT
-                        && List.of(Sync.LOST, Sync.OUTDATED).contains(record.sync()));
-        side.file.save(
-                is.sync() == Sync.LOST
-                        ? record.was(is.role(), Sync.LOST, side.file.lastAlive(record), record.boot())
-                        : record.as(is.role(), is.sync(), stillBehind ? record.since() : RecordStamps.now()));
     }
 
-    private MirrorState described(MirrorState is, Optional<DrbdStatus> now, Call call) throws HostException {
-        MirrorRecord record = side.file.need();
-        boolean peerComplete = is.sync() == Sync.FAILED
-                && (side.detached.isSet() || (record.role() == Role.IDLE && record.sync() == Sync.CLEAN));
-        MirrorState state = is.withCopies(new OtherCopies(peerComplete, false, List.of()));
+    private MirrorState described(DrbdFacts facts, DrbdStates.State is, Call call) throws HostException {
+        MirrorRecord record = facts.record();
+        Optional<DrbdStatus> now = facts.status();
+        boolean peerComplete = is.sync() == Sync.FAILED && DrbdStates.isPeerComplete(facts);
+        MirrorState state = record.state(is.role(), is.sync(), is.bytesBehind(), is.detail())
+                .withResync(is.resync())
+                .withCopies(new OtherCopies(peerComplete, false, List.of()));
         if (side.backing(record.volume()).isEmpty()) {
             return state;
         }
         if (state.sync() == Sync.INCONSISTENT && !record.claim().isNone()) {
             DrbdOlderCopy older = side.older(record.volume());
-            boolean exists = older.exists(call);
+            boolean exists = now.isPresent() ? facts.has(Condition.OLDER_COPY) : older.exists(call);
             state = state.explainedToo(older.space().describeOlderCopy(exists))
                     .withCopies(new OtherCopies(false, exists, List.of()));
         }

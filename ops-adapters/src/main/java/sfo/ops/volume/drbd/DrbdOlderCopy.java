@@ -12,6 +12,7 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.IoCounters;
 import sfo.ops.volume.ScratchSpace;
 import sfo.ops.volume.drbd.DrbdLayer.Use;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -53,14 +54,22 @@ record DrbdOlderCopy(DrbdVolume side, Volume volume, DrbdLayer layer) {
      * is needed to restore redundancy.
      */
     void follow(MirrorRecord record, DrbdStatus now, Call call) {
-        try {
-            if (now.isPrimary() || now.isEqual() || now.hasEveryWrite() || now.isDetached()) {
+        if (now.isPrimary() || now.isEqual() || now.hasEveryWrite() || now.isDetached()) {
+            try {
                 drop(call);
-            } else if (record.role() == Role.SECONDARY && record.sync() != Sync.NEW && record.sync() != Sync.SOLO) {
-                begin(now, call);
+            } catch (HostException e) {
+                LOG.warn("Cannot drop the older state of {}/{}: {}", side.file.group, volume.name(), e.getMessage());
             }
+        } else if (record.role() == Role.SECONDARY && record.sync() != Sync.NEW && record.sync() != Sync.SOLO) {
+            keep(now, call);
+        }
+    }
+
+    void keep(DrbdStatus now, Call call) {
+        try {
+            begin(now, call);
         } catch (HostException e) {
-            LOG.warn("Cannot keep an older state of {}/{}: {}", record.group(), volume.name(), e.getMessage());
+            LOG.warn("Cannot keep an older state of {}/{}: {}", side.file.group, volume.name(), e.getMessage());
         }
     }
 

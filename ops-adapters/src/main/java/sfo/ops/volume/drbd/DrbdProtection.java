@@ -8,6 +8,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.guard.BackingFindings;
 import sfo.ops.volume.guard.ChangeDetector;
 import sfo.ops.volume.guard.Trust;

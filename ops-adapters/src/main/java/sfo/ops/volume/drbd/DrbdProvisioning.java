@@ -15,8 +15,9 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DrbdProvider;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.fs.FileSystemExtent;
-import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.ManagedDrbd;
@@ -314,8 +315,8 @@ final class DrbdProvisioning implements DrbdProvider {
         if (former.isPresent() && !id(former.get()).equals(id(volume))) {
             files.forgetSecret(side.file.group, former.get());
         }
-        for (MarkerFile marker : List.of(side.detached, side.discardable, side.distrusted, side.uninitialized)) {
-            marker.clear();
+        for (Marker marker : Marker.values()) {
+            side.marker(marker).clear();
         }
         side.errors.forget();
         side.nodeId.forget();

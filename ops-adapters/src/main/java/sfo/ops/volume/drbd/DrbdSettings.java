@@ -22,7 +22,7 @@ record DrbdSettings(boolean version9, List<DrbdPeer> peers) {
     private static final Pattern STATEMENT = Pattern.compile("(?m)^\\s*([\\w-]+)[ \\t]+\"?([^\\s\";]+)\"?;");
     /** The settings to keep. All others are dropped, because the input also contains the shared secret. */
     private static final Set<String> USED =
-            Set.of("_name", "bitmap", "protocol", "ko-count", "fencing", "quorum", "on-no-quorum");
+            Set.of("_name", "bitmap", "protocol", "ko-count", "fencing", "quorum", "on-no-quorum", "on-io-error");
 
     /** Parses {@code drbdadm --dry-run up}, which resolves includes and inheritance and works while the resource is down. */
     static DrbdSettings configured(String commands) throws HostException {
@@ -64,6 +64,11 @@ record DrbdSettings(boolean version9, List<DrbdPeer> peers) {
     /** Whether a primary freezes its I/O when it loses its replica. */
     boolean fences() {
         return peers.stream().allMatch(peer -> peer.value("fencing").equals("resource-and-stonith"));
+    }
+
+    /** Whether the kernel runs the {@link DrbdFailureHandler}. */
+    boolean callsHandler() {
+        return peers.stream().allMatch(peer -> peer.value("on-io-error").equals("call-local-io-error"));
     }
 
     List<DrbdPeer> replicas(Volume volume) {

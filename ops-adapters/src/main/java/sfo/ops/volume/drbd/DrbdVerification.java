@@ -6,6 +6,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.Comparison;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.protocol.model.Volume;
 
 /**

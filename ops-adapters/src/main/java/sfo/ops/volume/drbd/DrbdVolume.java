@@ -19,11 +19,13 @@ import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.drbd.kernel.DrbdKernelLog;
+import sfo.ops.volume.drbd.rules.DrbdStates;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.Marker;
+import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
-import sfo.protocol.model.MirrorState;
-import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -41,7 +43,7 @@ final class DrbdVolume {
 
     private static final Duration ADDRESS_TIMEOUT = Duration.ofSeconds(10);
 
-    private final Exec exec;
+    final Exec exec;
     private final Optional<DrbdFiles> files;
     final RecordFile file;
     final DrbdDisk disk;
@@ -52,8 +54,6 @@ final class DrbdVolume {
     final DrbdNodeId nodeId;
     final MarkerFile detached;
     final DiskErrors errors;
-    final MarkerFile discardable;
-    final MarkerFile distrusted;
     final MarkerFile keeping;
     final MarkerFile uninitialized;
     /** The split-brain copy in progress, if any. */
@@ -89,12 +89,13 @@ final class DrbdVolume {
         tunnel = new DrbdTunnel(exec, this);
         nodeId = new DrbdNodeId(exec, this);
         protection = new DrbdProtection(exec, this);
-        detached = new MarkerFile(file.sibling("detached"), "The replica has writes that this disk lacks.");
-        discardable =
-                new MarkerFile(file.sibling("discardable"), "No client knows of the writes that only this disk has.");
-        distrusted = new MarkerFile(file.sibling("distrusted"), "The next resync must copy the whole volume.");
+        detached = marker(Marker.DETACHED);
         keeping = new MarkerFile(file.sibling("keep"), "The creation of this volume from existing data is unfinished.");
-        uninitialized = new MarkerFile(file.sibling("uninitialized"), "DRBD's metadata has yet to be written.");
+        uninitialized = marker(Marker.UNINITIALIZED);
+    }
+
+    MarkerFile marker(Marker marker) {
+        return new MarkerFile(file.sibling(marker.extension), marker.meaning);
     }
 
     /** Stores the summary, and returns whether it differs from the previous summary. */
@@ -158,6 +159,7 @@ final class DrbdVolume {
     /** Brings the files of a managed resource up to date. */
     void publish(Volume volume) throws HostException {
         if (backing(volume).isPresent()) {
+            new DrbdFailureHandler(this, volume).publish();
             files().publish(
                             file.group,
                             volume,
@@ -194,7 +196,10 @@ final class DrbdVolume {
     private List<String> replicaCommand(Volume volume, Call call, String... arguments) throws HostException {
         List<String> argv = new ArrayList<>(List.of("drbdadm"));
         argv.addAll(List.of(arguments));
-        argv.addAll(configured(volume, call).replicaConnections(volume));
+        argv.addAll(
+                volume.managedDrbd().isPresent()
+                        ? List.of(resource(volume))
+                        : configured(volume, call).replicaConnections(volume));
         return argv;
     }
 
@@ -222,7 +227,7 @@ final class DrbdVolume {
                     looked = Optional.empty();
                 }
                 if (!now.get().quorum()) {
-                    reasons.add(DrbdFindings.noQuorum(resource(volume)));
+                    reasons.add(DrbdStates.noQuorum(resource(volume)));
                 }
             }
             if (now.filter(status -> status.isPrimary() || status.isInconsistent() || status.isDetached())
@@ -236,11 +241,17 @@ final class DrbdVolume {
         return reasons.stream().distinct().toList();
     }
 
+    /** Empty if the resource is down. Throws if that is not known. */
     Optional<DrbdStatus> status(Volume volume, Call call) throws HostException {
         Exec.Output said = exec.run(call, "drbdsetup", "events2", "--now", "--statistics", resource(volume));
-        // The command fails without the kernel module, in which case the resource is down.
+        boolean noModule = Files.notExists(files.map(DrbdFiles::driver).orElse(DrbdFiles.DRIVER));
+        if (!said.ok() && !noModule && !said.err().contains("No such resource")) {
+            throw new HostException(
+                    "cannot read the status of DRBD resource " + resource(volume) + ": drbdsetup exited with status "
+                            + said.exit() + ": " + said.err().strip());
+        }
         Optional<DrbdStatus> now =
-                said.ok() ? DrbdStatus.parse(said.out(), volume.backing().keySet()) : Optional.empty();
+                said.ok() ? DrbdEvents.parse(said.out(), volume.backing().keySet()) : Optional.empty();
         if (now.filter(DrbdStatus::isDetached).isEmpty()) {
             attachedAt = System.nanoTime();
         }
@@ -252,68 +263,22 @@ final class DrbdVolume {
     }
 
     /** Whether DRBD has recorded writes that the peer lacks, as shown by a non-zero bitmap UUID. */
-    boolean wroteAlone(Volume volume, Call call) throws HostException {
-        return adminReplica(volume, call, "get-gi")
+    Evidence wroteAlone(Volume volume, Call call) throws HostException {
+        Exec.Output said = exec.run(call, replicaCommand(volume, call, "get-gi"), "");
+        List<String> bitmapUuids = said.out()
                 .lines()
                 .map(line -> line.split(":", -1))
-                .anyMatch(identifiers -> identifiers.length > 1 && !identifiers[1].matches("0*"));
+                .filter(identifiers -> identifiers.length > 1)
+                .map(identifiers -> identifiers[1])
+                .toList();
+        return !said.ok() || bitmapUuids.isEmpty()
+                ? Evidence.UNKNOWN
+                : Evidence.of(bitmapUuids.stream().anyMatch(uuid -> !uuid.matches("0+")));
     }
 
-    /** Whether the volume's own disk is present, with readable metadata. Throws if a command cannot be run. */
-    boolean hasOwnMetadata(Volume volume, Call call) throws HostException {
-        Path device = disk.device(volume, call);
-        return Files.exists(device)
-                && exec.run(call, replicaCommand(volume, call, "get-gi"), "").ok()
-                && disk.isSame(device, volume, call);
-    }
-
-    /** Whether only DRBD's metadata can tell if this primary has acknowledged writes that its replica lacks. */
-    boolean dependsOnMetadata(MirrorRecord record) {
-        return record.role() == Role.PRIMARY
-                && record.sync() == Sync.REPLICATING
-                && !discardable.isSet()
-                && !detached.isSet();
-    }
-
-    MirrorState state(MirrorRecord of, Optional<DrbdStatus> now, Call call) throws HostException {
-        boolean primary = now.filter(DrbdStatus::isPrimary).isPresent();
-        return DrbdStates.of(
-                of,
-                now,
-                !primary && dependsOnMetadata(of) && wroteAlone(of.volume(), call),
-                now.isPresent() && hasDiverged(of.volume(), now.get(), call));
-    }
-
-    /** Whether DRBD has ended the connection because of a split brain. False if the kernel log cannot be read. */
+    /** Whether the kernel log shows that DRBD has ended the connection because of a split brain. Only for advice. */
     boolean hasDiverged(Volume volume, DrbdStatus now, Call call) {
         return now.isStandAlone() && DrbdKernelLog.showsSplitBrain(kernelLog(call), resource(volume), now.minor());
-    }
-
-    /** Whether the replica is stale even if DRBD reports it as UpToDate. False if the kernel log cannot be read. */
-    boolean skippedResync(Volume volume, DrbdStatus now, Call call) {
-        return DrbdKernelLog.showsSkippedResync(kernelLog(call), resource(volume), now.minor());
-    }
-
-    /**
-     * Whether this primary has lost its disk while its replica is stale. Over an existing connection, DRBD would serve the
-     * stale data. It refuses a new connection, but the attempt leaves the replica marked as diverged.
-     */
-    boolean mustStayDisconnected(Volume volume, DrbdStatus now, Call call) throws HostException {
-        return now.isPrimary()
-                && now.isDetached()
-                && !detached.isSet()
-                && ((!now.isConnected() && file.need().sync() == Sync.SOLO) || skippedResync(volume, now, call));
-    }
-
-    /**
-     * Whether a managed primary lost its disk while writes were held. DRBD freezes only a primary that has a disk, but may
-     * thaw it when that fails.
-     */
-    boolean detachedWhileFrozen(Volume volume, DrbdStatus now, Call call) {
-        return volume.managedDrbd().isPresent()
-                && now.isPrimary()
-                && now.isDetached()
-                && (now.frozen() || DrbdKernelLog.showsFreeze(kernelLog(call), resource(volume), now.minor()));
     }
 
     private String kernelLog(Call call) {
@@ -363,8 +328,9 @@ final class DrbdVolume {
         admin(volume, whileDiskWorks(volume, call), "create-md", "--force");
         errors.forget();
         protection.onNewMetadata();
-        detached.clear();
-        discardable.clear();
+        for (Marker marker : List.of(Marker.DETACHED, Marker.FAILED_ALONE, Marker.DISCARDABLE)) {
+            marker(marker).clear();
+        }
         if (consistent) {
             start(volume, call);
             admin(volume, call, "primary", "--force");
@@ -428,17 +394,17 @@ final class DrbdVolume {
         }
     }
 
-    /** Attaches a managed disk that has failed, if it can be read again. DRBD then copies what it has missed. */
-    DrbdStatus reattach(Volume volume, Call call) throws HostException {
-        if (System.nanoTime() - attachedAt < REATTACH.toNanos()) {
-            throw new HostException("the disk of volume " + volume.name() + " has failed");
-        }
-        attachedAt = System.nanoTime();
-        return reattachNow(volume, call);
+    boolean isRetryDue() {
+        return System.nanoTime() - attachedAt >= REATTACH.toNanos();
     }
 
-    /** Like {@link #reattach}, without the pause between attempts. */
-    DrbdStatus reattachNow(Volume volume, Call call) throws HostException {
+    void onRetried() {
+        attachedAt = System.nanoTime();
+    }
+
+    /** Attaches a managed disk that has failed, if it can be read again. DRBD then copies what it has missed. */
+    DrbdStatus reattach(Volume volume, Call call) throws HostException {
+        onRetried();
         disk.requireSame(volume, call);
         exec.need(call, "drbdsetup", "down", resource(volume));
         // Rebuild the layer, because the disk's path may now lead to another device.
@@ -496,11 +462,11 @@ final class DrbdVolume {
      * that method would abort the handshake.
      */
     boolean isDiscarding(DrbdStatus now) {
-        return discarding && (now.isInconsistent() || discardable.isSet()) && !now.isStandAlone();
+        return discarding && (now.isInconsistent() || marker(Marker.DISCARDABLE).isSet()) && !now.isStandAlone();
     }
 
     void connect(Volume volume, Call call) throws HostException {
-        if (up(volume, call).connection().equals("StandAlone")) {
+        if (up(volume, call).isStandAlone()) {
             discarding = false;
             publish(volume);
             admin(volume, call, "adjust");

@@ -14,6 +14,11 @@ public final class RecordStamps {
         return Instant.now().truncatedTo(ChronoUnit.MILLIS);
     }
 
+    /** Identifies the current boot, as {@link MirrorRecord#boot} does. */
+    public static String boot() {
+        return MirrorRecord.bootIdentity();
+    }
+
     /** A random id that distinguishes one replication link from earlier ones. */
     public static String newSession() {
         return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());

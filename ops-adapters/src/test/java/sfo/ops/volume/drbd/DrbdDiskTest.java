@@ -54,7 +54,7 @@ class DrbdDiskTest extends Sandbox {
     private final List<String> words = new ArrayList<>();
     private List<String> getGi = MIRRORED;
     private String status = STATUS;
-    private String kernelLog = "";
+    private boolean statusFails;
     private DrbdMirror mirror;
     private DrbdVolume side;
 
@@ -82,11 +82,11 @@ class DrbdDiskTest extends Sandbox {
             return argv;
         }
         words.addAll(argv);
-        if (argv.contains("dmesg")) {
-            return List.of("echo", kernelLog);
-        }
         if (argv.contains("disconnect")) {
             status = status.replaceAll("Connected|Connecting", "StandAlone");
+        }
+        if (statusFails && argv.contains("events2")) {
+            return List.of("false");
         }
         if (argv.contains("get-gi")) {
             return getGi;
@@ -170,6 +170,7 @@ class DrbdDiskTest extends Sandbox {
         getGi = MIRRORED;
         assertThat(sync()).isEqualTo(Sync.LOST);
         getGi = WROTE_ALONE;
+        status = STATUS.replace("Inconsistent", "UpToDate");
         assertThat(sync()).isEqualTo(Sync.SOLO);
         assertThatThrownBy(() -> open(managed)).isInstanceOf(HostException.class);
         assertThat(side.file.need().sync()).isEqualTo(Sync.SOLO);
@@ -198,45 +199,52 @@ class DrbdDiskTest extends Sandbox {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aDisklessPrimaryUsesOnlyAResyncedReplica(boolean resynced) throws Exception {
-        wasPrimary(Sync.SOLO);
+    void aDisklessPrimaryUsesOnlyAReplicaThatItSawUpToDate(boolean resynced) throws Exception {
+        wasPrimary(resynced ? Sync.REPLICATING : Sync.SYNCING);
         connected("Primary", "Diskless", "Secondary", "UpToDate");
-        kernelLog =
-                "block drbd100: " + (resynced ? "" : "conn( WFBitMapS -> Connected ) ") + "disk( UpToDate -> Failed )";
         assertThat(sync()).isEqualTo(resynced ? Sync.REPLICATING : Sync.FAILED);
         assertThat(side.detached.isSet()).isEqualTo(resynced);
-    }
-
-    @ParameterizedTest
-    @EnumSource(names = {"SOLO", "REPLICATING"})
-    void aDisklessPrimaryStopsWaitingOnlyForAStaleReplica(Sync before) throws Exception {
-        wasPrimary(before);
-        connected("Primary", "Diskless", "Unknown", "DUnknown");
-        status = status.replace("Connected", "Connecting").replace("Established", "Off");
-        assertThat(sync()).isEqualTo(Sync.FAILED);
-        assertThat(words.contains("disconnect")).isEqualTo(before == Sync.SOLO);
-    }
-
-    @Test
-    void aReplicaWhoseResyncWasSkippedIsOutdated() throws Exception {
-        side.file.save(MirrorRecord.fresh(GROUP, managed).as(Role.SECONDARY, Sync.LOST, Instant.now()));
-        connected("Secondary", "UpToDate", "Primary", "Diskless");
-        kernelLog = "block drbd100: conn( WFBitMapT -> Connected ) disk( Outdated -> UpToDate )";
-        assertThat(sync()).isEqualTo(Sync.OUTDATED);
+        assertThat(words.contains("disconnect")).isEqualTo(!resynced);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"fencing", "no"})
-    void aMirroredDiskIsReattachedOnlyIfItOutlivedTheLink(String suspended) throws Exception {
+    void aDisklessPrimaryHasDivergedUnlessItIsStillFrozen(String suspended) throws Exception {
         wasPrimary(Sync.REPLICATING);
-        words.add("attach");
-        String diskless = STATUS.replace("Inconsistent", "Diskless");
-        status = diskless.replace("Secondary suspended:no", "Primary suspended:" + suspended);
+        connected("Primary", "Diskless", "Unknown", "DUnknown");
+        status = status.replace("Connected", "Connecting").replace("suspended:no", "suspended:" + suspended);
         assertThat(sync()).isEqualTo(Sync.FAILED);
-        status = diskless;
-        stepDown();
-        assertThatThrownBy(this::promote).isInstanceOf(HostException.class);
-        assertThat(words.contains("down")).isEqualTo(suspended.equals("fencing"));
+        assertThat(words.contains("disconnect")).isEqualTo(suspended.equals("no"));
+        assertThat(side.file.need().sync()).isEqualTo(suspended.equals("no") ? Sync.SOLO : Sync.REPLICATING);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"LOST", "INCONSISTENT"})
+    void aReplicaWhoseResyncMayHaveBeenSkippedWaitsForItsPrimarysWord(Sync before) throws Exception {
+        side.file.save(MirrorRecord.fresh(GROUP, managed).as(Role.SECONDARY, before, Instant.now()));
+        connected("Secondary", "UpToDate", "Primary", "Diskless");
+        assertThat(sync()).isEqualTo(before == Sync.LOST ? Sync.LOST : Sync.OUTDATED);
+        mirror.targetSynced(GROUP, managed, claim(2, "b"), "link", call());
+        assertThat(sync()).isEqualTo(Sync.REPLICATING);
+    }
+
+    @Test
+    void aFailingDrbdsetupIsNoStoppedResource() throws Exception {
+        wasPrimary(Sync.SOLO);
+        Files.writeString(dir.resolve("driver"), "version: 8.4.11");
+        statusFails = true;
+        assertThatThrownBy(this::stepDown).isInstanceOf(HostException.class);
+        assertThat(side.file.need().role()).isEqualTo(Role.PRIMARY);
+    }
+
+    @Test
+    void aResourceOfAnEarlierReleaseGetsTheFailureHandler() throws Exception {
+        wasPrimary(Sync.REPLICATING);
+        connected("Primary", "UpToDate", "Secondary", "UpToDate");
+        assertThat(sync()).isEqualTo(Sync.REPLICATING);
+        assertThat(sync()).isEqualTo(Sync.REPLICATING);
+        assertThat(words).containsOnlyOnce("disk-options");
+        assertThat(side.files().handlerFile(managed)).exists();
     }
 
     @Test

@@ -12,15 +12,29 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.Samples;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.DiskIdFile;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Connection;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Replication;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
 
 class DrbdHealthTest {
-    private static DrbdStatus standby(String disk) {
+    private static DrbdStatus standby(Disk disk) {
         return new DrbdStatus(
-                "Secondary", "Connected", "Primary", disk, "UpToDate", "Established", 0, 0, true, false, "");
+                false,
+                Connection.CONNECTED,
+                true,
+                disk,
+                Disk.UP_TO_DATE,
+                Replication.ESTABLISHED,
+                0,
+                0,
+                true,
+                false,
+                "");
     }
 
     @Test
@@ -41,13 +55,13 @@ class DrbdHealthTest {
         long now = System.nanoTime();
         long later = now + Duration.ofHours(1).toNanos();
 
-        assertThat(health.earlierErrors(standby("Diskless"), now))
+        assertThat(health.earlierErrors(standby(Disk.DISKLESS), now))
                 .as("while it starts")
                 .isEmpty();
-        assertThat(health.earlierErrors(standby("Diskless"), later)).isPresent();
-        assertThat(health.earlierErrors(standby("Inconsistent"), later).map(Fault::kind))
+        assertThat(health.earlierErrors(standby(Disk.DISKLESS), later)).isPresent();
+        assertThat(health.earlierErrors(standby(Disk.INCONSISTENT), later).map(Fault::kind))
                 .contains(Fault.Kind.MEDIA);
-        assertThat(health.earlierErrors(standby("UpToDate"), now)).isPresent();
-        until(() -> health.earlierErrors(standby("UpToDate"), later).isEmpty());
+        assertThat(health.earlierErrors(standby(Disk.UP_TO_DATE), now)).isPresent();
+        until(() -> health.earlierErrors(standby(Disk.UP_TO_DATE), later).isEmpty());
     }
 }

@@ -14,6 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Connection;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
@@ -125,12 +127,12 @@ class DrbdNineTest {
 
     @Test
     void theStatusDescribesTheReplicaWhicheverPeerIsListedFirst() {
-        assertThat(DrbdStatus.parse(REPLICA_DEAD).map(DrbdStatus::connection)).contains("Connecting");
+        assertThat(DrbdEvents.parse(REPLICA_DEAD).map(DrbdStatus::connection)).contains(Connection.CONNECTING);
         String thirdCopy = REPLICA_DEAD
                 .replace("Diskless peer-client:yes", "UpToDate peer-client:no")
                 .replace("conn-name:b", "conn-name:b.example.com");
-        assertThat(DrbdStatus.parse(thirdCopy, Set.of("a", "b")).map(DrbdStatus::connection))
-                .contains("Connecting");
+        assertThat(DrbdEvents.parse(thirdCopy, Set.of("a", "b")).map(DrbdStatus::connection))
+                .contains(Connection.CONNECTING);
     }
 
     @Test

@@ -6,10 +6,18 @@ import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.Samples;
+import sfo.ops.volume.drbd.rules.DrbdFacts;
+import sfo.ops.volume.drbd.rules.DrbdFacts.Stamp;
+import sfo.ops.volume.drbd.rules.DrbdStates;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.Marker;
+import sfo.ops.volume.drbd.rules.Observation;
+import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.ManagedDrbd;
@@ -67,7 +75,15 @@ class DrbdStatesTest {
                 .under(new Claim(3, "a", "0123456789"))
                 .linked("session", "", Optional.empty())
                 .as(role, sync, SINCE);
-        return DrbdStates.of(record, DrbdStatus.parse(said), alone, diverged);
+        return stateOf(record, DrbdEvents.parse(said), alone, diverged);
+    }
+
+    private static MirrorState stateOf(MirrorRecord record, Optional<DrbdStatus> now, boolean alone, boolean diverged) {
+        var stamp = new Stamp(SINCE, "boot", "next", SINCE);
+        var facts = new DrbdFacts(record.volume(), record, Set.of(), now, Evidence.of(alone), Set.of(), stamp);
+        Set<Marker> markers = new Observation().decide(facts).applyTo(facts).markers();
+        DrbdStates.State is = DrbdStates.of(facts.withStored(record, markers), diverged);
+        return record.state(is.role(), is.sync(), is.bytesBehind(), is.detail()).withResync(is.resync());
     }
 
     private static void assertIs(MirrorState state, Role role, Sync sync) {
@@ -77,7 +93,7 @@ class DrbdStatesTest {
     }
 
     private static Optional<String> unfit(String said, boolean ours, boolean alone) {
-        return DrbdStates.unfit("r0", DrbdStatus.parse(said).orElseThrow(), ours, alone, false);
+        return DrbdStates.unfit("r0", DrbdEvents.parse(said).orElseThrow(), ours, alone, false);
     }
 
     @Test
@@ -105,7 +121,7 @@ class DrbdStatesTest {
                 .hasValueSatisfying(why -> assertThat(why)
                         .contains("has local writes", "drbdadm adjust r0")
                         .doesNotContain("discard"));
-        assertThat(DrbdStates.unfit("r0", DrbdStatus.parse(SPLIT).orElseThrow(), false, true, true)
+        assertThat(DrbdStates.unfit("r0", DrbdEvents.parse(SPLIT).orElseThrow(), false, true, true)
                         .orElseThrow())
                 .contains("--discard-my-data r0");
         String made = said("Secondary", "Connected role:Secondary", "Inconsistent", "Established", "Inconsistent", 0);
@@ -145,8 +161,8 @@ class DrbdStatesTest {
         Volume managed = VOLUME.withManagedDrbd(
                 Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"))));
         MirrorRecord record = MirrorRecord.fresh("g1", managed).as(Role.PRIMARY, Sync.REPLICATING, SINCE);
-        Optional<DrbdStatus> frozen = DrbdStatus.parse(ALONE.replace(" suspended:no", " suspended:fencing"));
-        assertIs(DrbdStates.of(record, frozen, false, false), Role.PRIMARY, Sync.BLOCKED);
+        Optional<DrbdStatus> frozen = DrbdEvents.parse(ALONE.replace(" suspended:no", " suspended:fencing"));
+        assertIs(stateOf(record, frozen, false, false), Role.PRIMARY, Sync.BLOCKED);
     }
 
     @Test
@@ -231,10 +247,9 @@ class DrbdStatesTest {
                 Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"))));
         MirrorRecord record = MirrorRecord.fresh("g1", managed).under(new Claim(3, "a", "0123456789"));
         String empty = said("Secondary", "Connecting role:Unknown", "Inconsistent", "Off", "DUnknown", 65496);
-        assertThat(DrbdStates.of(record, DrbdStatus.parse(empty), false, false).detail())
+        assertThat(stateOf(record, DrbdEvents.parse(empty), false, false).detail())
                 .doesNotContain("interrupted");
-        assertThat(DrbdStates.of(record, DrbdStatus.parse(CUT_OFF), false, false)
-                        .detail())
+        assertThat(stateOf(record, DrbdEvents.parse(CUT_OFF), false, false).detail())
                 .contains("interrupted");
     }
 

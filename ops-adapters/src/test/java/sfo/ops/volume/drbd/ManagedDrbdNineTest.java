@@ -72,6 +72,9 @@ class ManagedDrbdNineTest extends Sandbox {
     }
 
     private List<String> script(List<String> argv) {
+        if (argv.contains("get-gi")) {
+            return List.of("echo", "F245:0000:0000:0000:1:1");
+        }
         if (argv.get(0).equals("drbdadm")) {
             String translated = argv.contains("create-md") || argv.contains("adjust")
                     ? String.join(" ", argv)

@@ -1,0 +1,81 @@
+package sfo.ops.volume.drbd;
+
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Connection;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Replication;
+
+/**
+ * Parses {@code drbdsetup events2 --now --statistics}, whose output is the same in DRBD 8.4 and 9.
+ * {@code status --json} exists only in 9.
+ */
+public final class DrbdEvents {
+    private static final Pattern NODE = Pattern.compile(" peer-node-id:(\\d+)");
+
+    private DrbdEvents() {}
+
+    /** Parses the status; empty if the resource is not up. */
+    public static Optional<DrbdStatus> parse(String events) {
+        return parse(events, Set.of());
+    }
+
+    /**
+     * Parses the status. If there are several peers, the result describes the peer that is among {@code members}; see
+     * {@link DrbdPeer#replicas}.
+     */
+    static Optional<DrbdStatus> parse(String events, Set<String> members) {
+        Map<String, String> said = new HashMap<>();
+        Map<String, Map<String, String>> byNode = new LinkedHashMap<>();
+        for (String line : events.lines().toList()) {
+            String[] words = line.split(" ", -1);
+            Matcher node = NODE.matcher(line);
+            Map<String, String> fields =
+                    node.find() ? byNode.computeIfAbsent(node.group(1), id -> new HashMap<>()) : said;
+            for (int i = 2; i < words.length && words[0].equals("exists"); i++) {
+                int colon = words[i].indexOf(':');
+                if (colon > 0) {
+                    fields.putIfAbsent(words[1] + " " + words[i].substring(0, colon), words[i].substring(colon + 1));
+                }
+            }
+        }
+        List<DrbdPeer> peers = byNode.values().stream()
+                .map(fields -> new DrbdPeer(
+                        fields.getOrDefault("connection conn-name", ""),
+                        "yes".equals(fields.get("peer-device peer-client")),
+                        fields))
+                .toList();
+        DrbdPeer.replicas(peers, members).stream().findFirst().ifPresent(peer -> said.putAll(peer.values()));
+        String disk = said.getOrDefault("device disk", "");
+        if (disk.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(new DrbdStatus(
+                "Primary".equals(said.get("resource role")),
+                named(said.getOrDefault("connection connection", "StandAlone"), Connection.CHANGING),
+                "Primary".equals(said.get("connection role")),
+                named(disk, Disk.UNKNOWN),
+                named(said.getOrDefault("peer-device peer-disk", ""), Disk.UNKNOWN),
+                named(said.getOrDefault("peer-device replication", "Off"), Replication.UNKNOWN),
+                1024 * Long.parseLong(said.getOrDefault("peer-device out-of-sync", "0")),
+                1024 * Long.parseLong(said.getOrDefault("device size", "0")),
+                !"no".equals(said.get("device quorum")),
+                said.getOrDefault("resource suspended", "").contains("fencing"),
+                said.getOrDefault("device minor", "")));
+    }
+
+    private static <E extends Enum<E>> E named(String name, E otherwise) {
+        return Arrays.stream(otherwise.getDeclaringClass().getEnumConstants())
+                .filter(state -> state.toString().equals(name))
+                .findFirst()
+                .orElse(otherwise);
+    }
+}

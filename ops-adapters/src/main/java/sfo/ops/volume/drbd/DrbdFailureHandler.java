@@ -1,0 +1,95 @@
+package sfo.ops.volume.drbd;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import sfo.ops.api.HostException;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.Marker;
+import sfo.protocol.model.Volume;
+
+/**
+ * The script that the kernel runs when the disk of a managed resource fails (ADR 0013). It needs no agent. DRBD 8.4 sends
+ * no request to the replica while it runs.
+ *
+ * <p>A primary may continue on its replica only over the TCP connection on which the agent last saw both disks up to date.
+ * On any other connection, a resync may have been about to start, and DRBD 8.4 then takes the stale replica for a current
+ * one.
+ */
+record DrbdFailureHandler(DrbdVolume side, Volume volume) {
+    private static final List<Path> SOCKET_TABLES = List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
+
+    /** The disconnect runs in the background, because it waits for the kernel thread that waits for this script. */
+    private static final String SCRIPT = """
+            status() { drbdsetup events2 --now "$resource"; }
+            mark() { echo "$2" >"$1" && sync "$1" "${1%/*}"; }
+            same_link() {
+                [ -s "$link" ] || return
+                while read -r socket; do grep -qsF "$socket" /proc/net/tcp /proc/net/tcp6 || return; done <"$link"
+            }
+            [ ! -e "$detached" ] || exit 0
+            now=$(status)
+            case $now in *"resource name:$resource role:Secondary"*) exit 0 ;; esac
+            case $now in *peer-disk:UpToDate*) same_link && mark "$detached" "$detached_text" && exit 0 ;; esac
+            mark "$alone" "$alone_text"
+            # A disconnect would acknowledge held writes. If DRBD is about to do that itself, the link must stay down.
+            for _ in $(seq 100); do
+                case $now in
+                *" suspended:fencing"* | *,fencing*) sleep 0.05 ;;
+                *connection:StandAlone*) exit 0 ;;
+                *) exec drbdadm disconnect --force "$resource" ;;
+                esac
+                now=$(status)
+                case $now in *connection:Connected*) exit 0 ;; esac
+            done </dev/null >/dev/null 2>&1 &
+            case $now in *connection:Connected*) ;; *) exit 0 ;; esac
+            for _ in $(seq 100); do
+                case $(status) in *connection:Connected*) sleep 0.05 ;; *) exit 0 ;; esac
+            done
+            """;
+
+    /** Writes the script, unless it is current. */
+    void publish() throws HostException {
+        DrbdFiles.write(
+                side.files().handlerFile(volume),
+                "# Written by simple-failover. DRBD runs this when the disk fails.\n"
+                        + assignment("resource", DrbdVolume.resource(volume))
+                        + assignment("link", side.files().linkFile(volume))
+                        + assignment(
+                                "detached", side.marker(Marker.DETACHED).file().toAbsolutePath())
+                        + assignment("detached_text", Marker.DETACHED.meaning)
+                        + assignment(
+                                "alone", side.marker(Marker.FAILED_ALONE).file().toAbsolutePath())
+                        + assignment("alone_text", Marker.FAILED_ALONE.meaning)
+                        + SCRIPT);
+    }
+
+    private static String assignment(String name, Object value) {
+        return name + "='" + value.toString().replace("'", "'\\''") + "'\n";
+    }
+
+    /** The established sockets of the resource's port, one in each line, as the kernel's tables print them. */
+    String sockets() throws HostException {
+        String port = String.format(Locale.ROOT, ":%04X", volume.port());
+        Pattern socket = Pattern.compile("(\\w+" + port + " \\w+:\\w+|\\w+:\\w+ \\w+" + port + ") 01\\b");
+        List<String> found = new ArrayList<>();
+        for (Path table : SOCKET_TABLES) {
+            socket.matcher(DrbdFiles.read(table).orElse("")).results().forEach(it -> found.add(it.group() + "\n"));
+        }
+        return found.stream().sorted().collect(Collectors.joining());
+    }
+
+    /**
+     * Tells the script on which connection the disks are equal.
+     *
+     * @param sockets the result of {@link #sockets} from before the status was read
+     */
+    void follow(DrbdStatus now, String sockets) throws HostException {
+        if (!now.isDetached()) {
+            DrbdFiles.write(side.files().linkFile(volume), now.isEqual() ? sockets : "");
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package sfo.ops.volume.drbd.rules;
+
+import java.util.Optional;
+import sfo.ops.volume.drbd.rules.DrbdFacts.Condition;
+import sfo.ops.volume.state.Evidence;
+import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+
+/**
+ * Prepares a replica for the writes of the primary that owns {@code claim}. The agent opens a copy that reports SOLO only
+ * with an operator's consent. A copy that turns out to have writes of its own is therefore recorded as SOLO and refused.
+ */
+public record Opening(Claim claim) implements Rule {
+    @Override
+    public boolean needsMetadata(DrbdFacts facts) {
+        return !facts.needsStart()
+                && facts.is(now -> !now.isPrimary() && !now.isConnected() && !now.isDetached())
+                && !facts.has(Condition.DISCARDING);
+    }
+
+    @Override
+    public Decision decide(DrbdFacts facts) {
+        if (facts.needsStart()) {
+            return Decision.keep(facts).run(Command.START).repeat();
+        }
+        DrbdStatus now = facts.status().orElseThrow();
+        if (now.isPrimary()) {
+            return Decision.keep(facts).refuse(isPrimary(facts));
+        }
+        Decision decision = Observation.noteDisks(facts);
+        if (now.isDetached() && facts.isManaged() && facts.has(Condition.RETRY_DUE)) {
+            return decision.run(Command.REATTACH).repeat();
+        }
+        if (now.isDetached() && (facts.isManaged() || !now.isConnected())) {
+            return decision.refuse("the disk of volume " + facts.volume().name() + " has failed");
+        }
+        if (!needsMetadata(facts)) {
+            return decision.run(Command.PAIR)
+                    .store(opened(decision.applyTo(facts)))
+                    .runIf(!now.isConnected() || facts.hasSpares(), Command.CONNECT);
+        }
+        return beforeResync(decision.runIf(!now.isInconsistent(), Command.REQUIRE_OWN_DISK), decision.applyTo(facts));
+    }
+
+    private Decision beforeResync(Decision decision, DrbdFacts facts) {
+        String name = facts.volume().name();
+        if (facts.wroteAlone() == Evidence.UNKNOWN) {
+            return decision.refuse("cannot read the DRBD metadata of volume " + name);
+        }
+        MirrorRecord record = facts.record();
+        boolean consistent = facts.is(DrbdStatus::isConsistent);
+        boolean alone = facts.wroteAlone() == Evidence.YES;
+        boolean consented = consistent
+                && (record.sync() == Sync.SOLO || (record.role() == Role.PRIMARY && record.sync() != Sync.REPLICATING));
+        if (consistent && !consented && hasUnreportedWrites(facts)) {
+            return decision.store(facts.standalone())
+                    .refuse("the replica of volume " + name + " has writes that the primary lacks");
+        }
+        boolean refused = facts.has(Condition.REFUSED);
+        // A restored copy shares its generation identifiers with the other one, so the bitmap misses what differs.
+        boolean full = consented
+                || (consistent && facts.has(Marker.DISTRUSTED))
+                || (alone && (refused || !facts.has(Marker.DISCARDABLE)))
+                // The requesting primary might have no history in common with a spare.
+                || (refused && facts.hasSpares());
+        return decision.run(Command.PAIR)
+                .runIf(consented, Command.SAVE_SPLIT_BRAIN_COPY)
+                .runIf(!consented && facts.isManaged() && record.sync() != Sync.NEW, Command.KEEP_OLDER_COPY)
+                .runIf(full, Command.INVALIDATE)
+                .runIf(!full && alone, Command.CONNECT_DISCARDING)
+                .store(opened(facts))
+                .clear(full ? new Marker[] {Marker.DETACHED, Marker.FAILED_ALONE, Marker.DISCARDABLE} : new Marker[0])
+                .run(Command.CONNECT);
+    }
+
+    /**
+     * Whether clients may know of writes that only this copy has. A replica has such writes if its primary lost its disk.
+     * An idle copy whose metadata says so was only promoted by a failover that rolled back.
+     */
+    private static boolean hasUnreportedWrites(DrbdFacts facts) {
+        MirrorRecord record = facts.record();
+        if (facts.has(Marker.DISCARDABLE) || record.sync() == Sync.NEW) {
+            return false;
+        }
+        return facts.has(Marker.FAILED_ALONE)
+                || (facts.wroteAlone() == Evidence.YES && (record.role() != Role.IDLE || facts.has(Marker.DETACHED)));
+    }
+
+    private MirrorRecord opened(DrbdFacts facts) {
+        MirrorRecord record = facts.record();
+        boolean same = record.role() == Role.SECONDARY
+                && record.claim().equals(claim)
+                && !record.session().isEmpty();
+        return record.of(facts.volume())
+                .under(claim)
+                .after(Optional.empty())
+                .linked(same ? record.session() : facts.stamp().session(), "", Optional.empty())
+                .was(
+                        Role.SECONDARY,
+                        record.role() == Role.PRIMARY ? Sync.LOST : record.sync(),
+                        record.since(),
+                        facts.stamp().boot());
+    }
+
+    static String isPrimary(DrbdFacts facts) {
+        return "volume " + facts.volume().name() + " is primary on this appliance under claim "
+                + facts.record().claim().tag() + " and cannot accept writes from another primary; release it first";
+    }
+}
