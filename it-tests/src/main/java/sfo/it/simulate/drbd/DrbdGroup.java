@@ -1,0 +1,245 @@
+package sfo.it.simulate.drbd;
+
+import java.util.List;
+import java.util.Set;
+import sfo.ops.volume.drbd.rules.Confirmation;
+import sfo.ops.volume.drbd.rules.Demotion;
+import sfo.ops.volume.drbd.rules.DiskRetry;
+import sfo.ops.volume.drbd.rules.Distrust;
+import sfo.ops.volume.drbd.rules.DrbdStates;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.Opening;
+import sfo.ops.volume.drbd.rules.Promotion;
+import sfo.ops.volume.drbd.rules.WriteRelease;
+import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState.Role;
+import sfo.protocol.model.MirrorState.Sync;
+
+/**
+ * Two members that mirror one volume, with a client and an administrator. Who may serve is given, and the vote always
+ * succeeds. The engine's rules decide what happens to the data.
+ */
+final class DrbdGroup {
+    static final String DISCARDED = "an acknowledged write was discarded";
+    static final String OLDER_DATA = "clients are served older data";
+    static final String MIXED = "the copies differ although the group is healthy";
+    static final String STUCK = "the group does not recover: ";
+
+    private static final Set<Sync> INTACT = Set.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN);
+    private static final Set<Sync> PROMOTABLE =
+            Set.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN, Sync.OUTDATED, Sync.SOLO);
+
+    final Kernels kernels = new Kernels();
+    final Member a;
+    final Member b;
+    private final boolean holdsWrites;
+
+    private Member owner;
+    private Claim claim = new Claim(1, "a", "0123");
+    private boolean serving;
+    /** The acknowledged writes without which an operator has chosen to serve. They must still be kept. */
+    private long forfeited;
+
+    DrbdGroup(Engine engine, boolean holdsWrites) {
+        this.holdsWrites = holdsWrites;
+        a = new Member("a", kernels, kernels.a, engine);
+        b = new Member("b", kernels, kernels.b, engine);
+        owner = a;
+        b.apply(new Opening(claim));
+        runAgents();
+        write();
+    }
+
+    private Member standby() {
+        return owner == a ? b : a;
+    }
+
+    void write() {
+        if (serving) {
+            owner.resource.write();
+        }
+    }
+
+    void cutPower(Member member) {
+        member.cutPower();
+        serving &= member != owner;
+    }
+
+    // --- The agents
+
+    /** Lets both agents react once to the current state. */
+    void runAgents() {
+        Member standby = standby();
+        if (standby.responds()) {
+            if (standby.record.role() == Role.PRIMARY) {
+                standby.apply(new Demotion(false, true));
+            }
+            standby.observe();
+        }
+        if (owner.responds()) {
+            if (!serving && owner.observe().sync() != Sync.FAILED) {
+                serve(false);
+            }
+            mirror(false);
+        }
+    }
+
+    /** @param consent whether the operator lets a diverged replica be overwritten */
+    private void mirror(boolean consent) {
+        DrbdStates.State primary = owner.observe();
+        Member standby = standby();
+        if (primary.role() != Role.PRIMARY) {
+            return;
+        }
+        if (holdsWrites && owner.facts().is(DrbdStatus::isEqual)) {
+            owner.resource.setFencing(true);
+        }
+        if (primary.sync() == Sync.BLOCKED) {
+            owner.apply(new WriteRelease(owner.record.session(), false));
+        } else if (primary.sync() == Sync.SOLO && standby.responds()) {
+            if ((consent || standby.observe().sync() != Sync.SOLO) && standby.apply(new Opening(claim))) {
+                owner.resource.listen();
+            }
+        } else if (primary.sync() == Sync.REPLICATING
+                && standby.responds()
+                && standby.observe().sync() != Sync.REPLICATING) {
+            standby.apply(new Confirmation(claim, owner.record.session()));
+        }
+    }
+
+    private void serve(boolean lossAccepted) {
+        boolean wasPrimary = owner.record.role() == Role.PRIMARY;
+        serving = owner.apply(new Promotion(claim, lossAccepted));
+        if (!serving && owner.record.role() == Role.PRIMARY) {
+            owner.apply(new Demotion(wasPrimary, false));
+        }
+        owner.observe();
+    }
+
+    /** Takes the address down, so that no client learns of a held write, and demotes the volume. */
+    private void release() {
+        serving = false;
+        owner.resource.held = 0;
+        if (owner.record.role() == Role.PRIMARY) {
+            owner.apply(new Demotion(false, true));
+        }
+    }
+
+    private void handOver(boolean lossAccepted) {
+        owner = standby();
+        claim = new Claim(claim.generation() + 1, owner.name, "0123");
+        serve(lossAccepted);
+    }
+
+    /** Lets the agents' timers expire. */
+    void waitAMinute() {
+        for (Member member : List.of(a, b)) {
+            if (member.responds()) {
+                member.hasWaited = true;
+                member.observe();
+                member.apply(new DiskRetry());
+            }
+        }
+        if (standby().responds() && !standby().resource.isAttached()) {
+            runAgents();
+        }
+        a.hasWaited = false;
+        b.hasWaited = false;
+    }
+
+    // --- The administrator
+
+    /** {@code sfo move}, which needs the owner's word that the replica is complete. Returns whether it was accepted. */
+    boolean move() {
+        if (!a.responds() || !b.responds()) {
+            return false;
+        }
+        Sync own = owner.observe().sync();
+        boolean vouches = own == Sync.REPLICATING
+                || own == Sync.CLEAN
+                || (own == Sync.FAILED && DrbdStates.isPeerComplete(owner.facts()));
+        if (!vouches || !INTACT.contains(standby().observe().sync())) {
+            return false;
+        }
+        release();
+        if (owner.resource.isAttached() && owner.resource.isConnected()) {
+            owner.apply(new Opening(claim));
+        }
+        handOver(false);
+        return true;
+    }
+
+    /** Cuts the owner's power, and runs {@code sfo failover --accept-loss} if the standby allows it. */
+    void failOver() {
+        cutPower(owner);
+        if (standby().responds() && PROMOTABLE.contains(standby().observe().sync())) {
+            forfeited |= kernels.acknowledged & ~standby().resource.platter.data;
+            handOver(true);
+        }
+    }
+
+    /** Serves the owner's restored disk on purpose, after the agents have found that the replica is ahead of it. */
+    void acceptOlderData() {
+        forfeited |= kernels.acknowledged & ~owner.resource.platter.data;
+        standby().apply(new Distrust(true));
+    }
+
+    /** Does what the status advises. Nothing here may lose a write, so it forfeits none. */
+    private void followAdvice() {
+        if (serving && owner.resource.isAttached()) {
+            mirror(true);
+        } else if (!move()) {
+            release();
+            serve(false);
+            if (!serving && !move() && standby().observe().sync() == Sync.OUTDATED) {
+                Member former = owner;
+                cutPower(former);
+                handOver(true);
+                former.powered = true;
+            }
+        }
+    }
+
+    // --- The properties
+
+    /** No acknowledged write is discarded, and clients see all that the operator has not given up. */
+    void checkWrites() {
+        long stored = a.resource.platter.data | b.resource.platter.data | a.kept | b.kept;
+        if ((kernels.acknowledged & ~stored) != 0) {
+            throw new AssertionError(DISCARDED);
+        }
+        if (serving
+                && (kernels.acknowledged
+                                & ~forfeited
+                                & ~owner.resource.readable().orElse(-1L))
+                        != 0) {
+            throw new AssertionError(OLDER_DATA);
+        }
+    }
+
+    /** A group whose faults are repaired gets two equal copies by following its own advice. */
+    void checkRecovery() {
+        for (int round = 0; round < 6 && !isHealthy(); round++) {
+            waitAMinute();
+            runAgents();
+            checkWrites();
+            followAdvice();
+            kernels.settle();
+            runAgents();
+            checkWrites();
+        }
+        if (!isHealthy()) {
+            throw new AssertionError(STUCK + a.observe() + ", " + b.observe());
+        }
+        if (a.resource.platter.data != b.resource.platter.data) {
+            throw new AssertionError(MIXED);
+        }
+    }
+
+    private boolean isHealthy() {
+        return serving
+                && owner.facts().is(DrbdStatus::isEqual)
+                && owner.observe().sync() == Sync.REPLICATING
+                && standby().observe().sync() == Sync.REPLICATING;
+    }
+}

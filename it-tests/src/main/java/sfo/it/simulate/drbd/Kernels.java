@@ -1,0 +1,176 @@
+package sfo.it.simulate.drbd;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Connection;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Replication;
+
+/** Two resources and the link between them. They start connected, secondary and up to date. */
+public final class Kernels {
+    public final Resource a = new Resource(this);
+    public final Resource b = new Resource(this);
+
+    /** The writes that have completed without an error. */
+    long acknowledged;
+    /** Counts the connections, and so stands for the ports of the current one. */
+    int link;
+
+    private boolean plugged = true;
+    private int blocks;
+    private int uuids;
+
+    public Kernels() {
+        int first = nextUuid();
+        for (Resource resource : List.of(a, b)) {
+            resource.platter.current = first;
+            resource.platter.state = Disk.UP_TO_DATE;
+            resource.start();
+            resource.listen();
+        }
+        settle();
+    }
+
+    long nextBlock() {
+        return 1L << blocks++;
+    }
+
+    int nextUuid() {
+        return ++uuids;
+    }
+
+    /** Cuts the link while a write is on its way. */
+    public void unplug() {
+        plugged = false;
+        if (a.isConnected()) {
+            a.writeLocally();
+            b.writeLocally();
+            dropLink(Optional.empty());
+        }
+    }
+
+    public void plug() {
+        plugged = true;
+    }
+
+    void dropLink(Optional<Resource> hungUp) {
+        Disk onA = a.disk;
+        Disk onB = b.disk;
+        for (Resource resource : List.of(a, b)) {
+            resource.connection = hungUp.equals(Optional.of(resource)) ? Connection.STAND_ALONE : Connection.CONNECTING;
+            resource.replication = Replication.OFF;
+        }
+        a.onLinkLost(onB);
+        b.onLinkLost(onA);
+    }
+
+    /** Does all that the kernels do by themselves. */
+    public void settle() {
+        for (int phase = 0; phase < 3; phase++) {
+            advance();
+        }
+    }
+
+    /** Takes one step: the handshake, the start of the resync, or its end. */
+    void advance() {
+        if (plugged && a.connection == Connection.CONNECTING && b.connection == Connection.CONNECTING) {
+            handshake();
+            return;
+        }
+        Resource source =
+                a.replication == Replication.BITMAP_SOURCE || a.replication == Replication.SYNC_SOURCE ? a : b;
+        if (source.replication == Replication.BITMAP_SOURCE) {
+            source.platter.dirty |= source.peer().platter.dirty;
+            enter(source, Replication.SYNC_SOURCE, Replication.SYNC_TARGET);
+            source.peer().setDisk(Disk.INCONSISTENT);
+            source.writeMetadata();
+        } else if (source.replication == Replication.SYNC_SOURCE
+                && source.writeMetadata()
+                && source.peer().writeMetadata()) {
+            finishResync(source, source.peer());
+        }
+    }
+
+    private static void enter(Resource resource, Replication own, Replication peers) {
+        resource.replication = own;
+        resource.peer().replication = peers;
+    }
+
+    /** drbd_resync_finished */
+    private static void finishResync(Resource source, Resource target) {
+        Platter from = source.platter;
+        long data = (target.platter.data & ~from.dirty) | (from.data & from.dirty);
+        from.history |= from.bitmapUuid == 0 ? 0 : 1L << from.bitmapUuid;
+        from.bitmapUuid = 0;
+        from.dirty = 0;
+        target.platter = from.copy();
+        target.platter.data = data;
+        target.exposed = from.current;
+        target.disk = from.state;
+        enter(source, Replication.ESTABLISHED, Replication.ESTABLISHED);
+    }
+
+    /** receive_uuids and drbd_sync_handshake */
+    private void handshake() {
+        for (Resource resource : List.of(a, b)) {
+            if (resource.primary && !resource.isAttached() && resource.exposed != resource.peer().exposed) {
+                resource.hangUp();
+                return;
+            }
+        }
+        if (!a.isAttached() || !b.isAttached()) {
+            connect();
+            (a.isAttached() ? a : b).onPeerDiskless();
+        } else if (a.platter.current == b.platter.current
+                && a.disk != Disk.INCONSISTENT
+                && b.disk != Disk.INCONSISTENT) {
+            connect();
+            a.setDisk(Disk.UP_TO_DATE);
+            b.setDisk(Disk.UP_TO_DATE);
+        } else {
+            Optional<Resource> source = Stream.of(a, b)
+                    .filter(Kernels::isNewer)
+                    .findFirst()
+                    .or(() -> Stream.of(a, b).filter(it -> it.peer().discards).findFirst())
+                    .filter(it -> !it.peer().primary);
+            source.ifPresentOrElse(this::beginResync, () -> List.of(a, b).forEach(Resource::hangUp));
+        }
+    }
+
+    /** drbd_uuid_compare, and the rule that an inconsistent disk is always the target. */
+    private static boolean isNewer(Resource resource) {
+        int theirs = resource.peer().platter.current;
+        return resource.disk != Disk.INCONSISTENT
+                && (resource.peer().disk == Disk.INCONSISTENT
+                        || resource.platter.bitmapUuid == theirs
+                        || resource.platter.remembers(theirs));
+    }
+
+    private void beginResync(Resource source) {
+        Resource target = source.peer();
+        int base = source.platter.bitmapUuid;
+        boolean byBitmap = target.platter.current == source.platter.current
+                || (base != 0 && (base == target.platter.current || base == target.platter.bitmapUuid));
+        connect();
+        source.platter.dirty |= byBitmap ? 0 : -1L;
+        enter(source, Replication.BITMAP_SOURCE, Replication.BITMAP_TARGET);
+        if (target.disk == Disk.UP_TO_DATE) {
+            target.setDisk(Disk.OUTDATED);
+        }
+        source.setDisk(Disk.UP_TO_DATE);
+    }
+
+    private void connect() {
+        link++;
+        enter(a, Replication.ESTABLISHED, Replication.ESTABLISHED);
+        for (Resource resource : List.of(a, b)) {
+            resource.connection = Connection.CONNECTED;
+            resource.discards = false;
+            if (resource.frozen && resource.peer().isAttached()) {
+                resource.peer().store(resource.held, !resource.isAttached());
+            }
+            resource.thaw();
+        }
+    }
+}

@@ -1,0 +1,283 @@
+package sfo.it.simulate.drbd;
+
+import java.util.Optional;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Connection;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Replication;
+import sfo.ops.volume.state.Evidence;
+
+/** One machine's DRBD resource. The comments name the functions of Linux 6.1 that a method imitates. */
+public final class Resource {
+    private final Kernels kernels;
+    Platter platter = new Platter();
+    /** Runs as the {@code local-io-error} handler does: before the peer learns of the failure. */
+    Runnable onDiskFailure = () -> {};
+
+    boolean up;
+    boolean primary;
+    boolean frozen;
+    boolean discards;
+    /** Whether the handler waits to disconnect a primary that ends its freeze by itself. */
+    boolean hangsUpAtThaw;
+
+    Connection connection = Connection.STAND_ALONE;
+    Disk disk = Disk.DISKLESS;
+    Replication replication = Replication.OFF;
+    /** The generation that a primary serves, which it remembers without its disk. */
+    int exposed;
+    /** The writes that are on the local disk, and wait for the peer. */
+    long held;
+
+    private boolean fencing;
+    private boolean broken;
+
+    Resource(Kernels kernels) {
+        this.kernels = kernels;
+    }
+
+    Resource peer() {
+        return this == kernels.a ? kernels.b : kernels.a;
+    }
+
+    boolean isAttached() {
+        return disk != Disk.DISKLESS;
+    }
+
+    boolean isConnected() {
+        return connection == Connection.CONNECTED;
+    }
+
+    public Optional<DrbdStatus> status() {
+        return up
+                ? Optional.of(new DrbdStatus(
+                        primary,
+                        connection,
+                        isConnected() && peer().primary,
+                        disk,
+                        peerDisk(),
+                        replication,
+                        0,
+                        0,
+                        true,
+                        frozen,
+                        "100"))
+                : Optional.empty();
+    }
+
+    /** sanitize_state: Outdated vanishes on an established connection, even if its resync was aborted. */
+    private Disk peerDisk() {
+        if (!isConnected()) {
+            return Disk.UNKNOWN;
+        }
+        return peer().disk == Disk.OUTDATED && replication == Replication.ESTABLISHED ? Disk.UP_TO_DATE : peer().disk;
+    }
+
+    public Evidence wroteAlone() {
+        return (up ? isAttached() : !broken) ? Evidence.of(platter.bitmapUuid != 0) : Evidence.UNKNOWN;
+    }
+
+    /** The writes that a client can read here; empty if requests fail. */
+    Optional<Long> readable() {
+        if (disk == Disk.UP_TO_DATE) {
+            return Optional.of(platter.data);
+        }
+        return peerDisk() == Disk.UP_TO_DATE ? Optional.of(peer().platter.data) : Optional.empty();
+    }
+
+    /** Attaches the disk, unless it is broken. */
+    public void start() {
+        up = true;
+        disk = broken ? Disk.DISKLESS : platter.state;
+        exposed = platter.current;
+    }
+
+    /** Also stands for a power cut, because the activity log covers what the bitmap would lose. */
+    public void stop() {
+        primary = false;
+        frozen = false;
+        fencing = false;
+        held = 0;
+        disk = Disk.DISKLESS;
+        hangUp();
+        up = false;
+    }
+
+    public void listen() {
+        if (up && connection == Connection.STAND_ALONE) {
+            connection = Connection.CONNECTING;
+        }
+    }
+
+    /** {@code disconnect --force} */
+    public void hangUp() {
+        discards = false;
+        if (isConnected()) {
+            kernels.dropLink(Optional.of(this));
+        } else {
+            connection = Connection.STAND_ALONE;
+            tryToFence();
+        }
+    }
+
+    public void setFencing(boolean on) {
+        fencing = on;
+    }
+
+    /** drbd_set_role */
+    public boolean promote(boolean force) {
+        if (force && disk == Disk.OUTDATED) {
+            setDisk(Disk.UP_TO_DATE);
+        }
+        if (readable().isEmpty() || (isConnected() ? peer().primary : fencing)) {
+            return false;
+        }
+        primary = true;
+        if (!isConnected() || !peer().isAttached()) {
+            startGeneration();
+        } else if (!isAttached()) {
+            peer().startGeneration();
+        }
+        writeMetadata();
+        return true;
+    }
+
+    public void demote() {
+        primary = false;
+    }
+
+    /** Returns whether the write was acknowledged. */
+    public boolean write() {
+        if (!primary || frozen || readable().isEmpty()) {
+            return false;
+        }
+        long block = kernels.nextBlock();
+        boolean remote = isConnected() && peer().isAttached() && replication != Replication.BITMAP_SOURCE;
+        if (isAttached()) {
+            store(block, !remote);
+        }
+        if (remote) {
+            peer().store(block, !isAttached());
+        }
+        kernels.acknowledged |= block;
+        return true;
+    }
+
+    /** Starts a write that reaches the local disk, but not the peer. */
+    void writeLocally() {
+        if (primary && isConnected() && disk == Disk.UP_TO_DATE) {
+            held = kernels.nextBlock();
+            store(held, true);
+        }
+    }
+
+    void store(long blocks, boolean alone) {
+        platter.data |= blocks;
+        platter.dirty = alone ? platter.dirty | blocks : platter.dirty & ~blocks;
+    }
+
+    /** {@code resume-io} */
+    public void resume() {
+        if (frozen) {
+            thaw();
+            startGeneration();
+        }
+    }
+
+    void thaw() {
+        hangsUpAtThaw = false;
+        frozen = false;
+        kernels.acknowledged |= held;
+        held = 0;
+    }
+
+    /** @param peerWas the state of the peer's disk on the connection */
+    void onLinkLost(Disk peerWas) {
+        if (primary && isAttached() && fencing && peerWas != Disk.INCONSISTENT && peerWas != Disk.OUTDATED) {
+            frozen = true;
+        } else if (primary) {
+            thaw();
+            startGeneration();
+        }
+        writeMetadata();
+        tryToFence();
+    }
+
+    /** conn_try_outdate_peer: a primary without a disk fences nobody, and completes its held writes. */
+    private void tryToFence() {
+        if (frozen && !isAttached()) {
+            connection = hangsUpAtThaw ? Connection.STAND_ALONE : connection;
+            thaw();
+        }
+    }
+
+    /** drbd_uuid_new_current. A primary without a disk adopts its replica's generation. */
+    void startGeneration() {
+        if (disk == Disk.UP_TO_DATE && platter.bitmapUuid == 0) {
+            exposed = kernels.nextUuid();
+            if (isConnected() && !peer().isAttached()) {
+                peer().exposed = exposed;
+            }
+            if (writeMetadata()) {
+                platter.bitmapUuid = platter.current;
+                platter.current = exposed;
+            }
+        }
+    }
+
+    void setDisk(Disk state) {
+        if (isAttached()) {
+            disk = state;
+            if (writeMetadata()) {
+                platter.state = state;
+            }
+        }
+    }
+
+    /** Returns whether the write succeeded. */
+    boolean writeMetadata() {
+        if (broken) {
+            failDisk();
+        }
+        return isAttached();
+    }
+
+    /** Makes the disk fail at the next write of its metadata, which every change of the connection causes. */
+    public void breakMetadata() {
+        broken = true;
+    }
+
+    /** after_state_ch */
+    public void failDisk() {
+        broken = true;
+        if (!isAttached()) {
+            return;
+        }
+        disk = Disk.DISKLESS;
+        if (isConnected()) {
+            replication = Replication.ESTABLISHED;
+        }
+        onDiskFailure.run();
+        if (isConnected()) {
+            peer().onPeerDiskless();
+        }
+    }
+
+    void onPeerDiskless() {
+        replication = Replication.ESTABLISHED;
+        if (disk == Disk.OUTDATED) {
+            setDisk(Disk.UP_TO_DATE);
+        }
+        if (primary || peer().primary) {
+            startGeneration();
+        }
+    }
+
+    public void repairDisk() {
+        broken = false;
+    }
+
+    boolean isBroken() {
+        return broken;
+    }
+}

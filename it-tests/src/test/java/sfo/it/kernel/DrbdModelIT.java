@@ -1,0 +1,179 @@
+package sfo.it.kernel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Node;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Switch;
+import sfo.it.cluster.Wait;
+import sfo.it.simulate.drbd.Kernels;
+import sfo.it.simulate.drbd.Resource;
+import sfo.ops.volume.drbd.DrbdEvents;
+import sfo.ops.volume.drbd.rules.DrbdStatus;
+import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
+import sfo.ops.volume.state.Evidence;
+import sfo.testing.LongTest;
+
+/** Replays scripts on the model of DRBD and on two real kernels, and compares their states after every step. */
+@LongTest
+class DrbdModelIT extends Scenario {
+    private static final int MEBIBYTES = 32;
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    private Kernels model = new Kernels();
+
+    @Test
+    void theModelPredictsTheKernel() {
+        create(ManualDrbd.onDisks(MEBIBYTES));
+        skipsAResyncIfTheSourceFailsAtItsStart();
+        thawsIfTheDiskFailsWithTheLink();
+        resumesHeldWritesAndResyncs();
+        losesBothDisksInTurn();
+    }
+
+    private void skipsAResyncIfTheSourceFailsAtItsStart() {
+        begin();
+        unplug();
+        write();
+        breakMetadata();
+        plug();
+        write();
+    }
+
+    private void thawsIfTheDiskFailsWithTheLink() {
+        begin();
+        hold();
+        breakMetadata();
+        unplug();
+        write();
+        plug();
+    }
+
+    private void resumesHeldWritesAndResyncs() {
+        begin();
+        hold();
+        unplug();
+        plug();
+        unplug();
+        admin(a, "disconnect --force", Resource::hangUp);
+        admin(a, "resume-io", Resource::resume);
+        write();
+        admin(a, "connect", Resource::listen);
+        plug();
+    }
+
+    private void losesBothDisksInTurn() {
+        begin();
+        for (Node member : List.of(a, b)) {
+            member.disk().failWrites();
+            resourceOf(member).failDisk();
+            write();
+        }
+        admin(a, "secondary", Resource::demote);
+        for (Node member : List.of(a, b)) {
+            member.disk().repair();
+            resourceOf(member).repairDisk();
+            member.sh("drbdadm down r0; for part in new-resource new-minor attach; do drbdadm $part r0; done");
+            resourceOf(member).stop();
+            resourceOf(member).start();
+            compare("a reattachment");
+        }
+        admin(b, "primary", resource -> resource.promote(false));
+        admin(a, "connect", Resource::listen);
+        admin(b, "connect", Resource::listen);
+    }
+
+    /** Starts with equal disks, and a as the primary. */
+    private void begin() {
+        for (Node member : cluster.members()) {
+            member.disk().repair();
+            member.sh("sed -i 's/protocol C; }/protocol C; ping-int 1; ping-timeout 20; connect-int 2; }"
+                    + " handlers { fence-peer \"exit 1\"; }/' " + ManualDrbd.FILE
+                    + "; drbdadm down r0; drbdadm create-md --force r0");
+        }
+        cluster.members().forEach(member -> member.sh("drbdadm up r0"));
+        a.sh("drbdadm wait-connect r0; drbdadm new-current-uuid --clear-bitmap r0");
+        model = new Kernels();
+        compare("the start");
+        admin(a, "primary", resource -> resource.promote(false));
+    }
+
+    private Resource resourceOf(Node member) {
+        return member.equals(a) ? model.a : model.b;
+    }
+
+    private void admin(Node member, String command, Consumer<Resource> inModel) {
+        member.sh("drbdadm " + command + " r0");
+        inModel.accept(resourceOf(member));
+        compare(command);
+    }
+
+    private void hold() {
+        admin(a, "-- --fencing=resource-and-stonith disk-options", resource -> resource.setFencing(true));
+    }
+
+    private void unplug() {
+        lan().unplug(b, Switch.storage(b));
+        model.unplug();
+        compare("the loss of the link");
+    }
+
+    private void plug() {
+        lan().heal();
+        model.plug();
+        compare("the return of the link");
+    }
+
+    private void breakMetadata() {
+        a.disk().drive().failWrites((MEBIBYTES << 20) - 4096, 4096);
+        model.a.breakMetadata();
+    }
+
+    private void write() {
+        String result =
+                a.sh("dd if=/dev/zero of=/dev/drbd0 bs=4k count=1 oflag=direct conv=fsync 2>/dev/null && echo ok || :");
+        assertThat(result.contains("ok")).as("the write succeeds").isEqualTo(model.a.write());
+        compare("a write");
+    }
+
+    private void compare(String step) {
+        model.settle();
+        for (Node member : List.of(a, b)) {
+            Resource resource = resourceOf(member);
+            String expected = summary(resource.status().orElseThrow(), resource.wroteAlone());
+            long deadline = System.nanoTime() + PATIENCE.toNanos();
+            assertThat(Wait.until(
+                            "the kernel has settled",
+                            () -> summaryOf(member),
+                            now -> now.equals(expected) || System.nanoTime() - deadline > 0))
+                    .as("%s after %s", member, step)
+                    .isEqualTo(expected);
+        }
+    }
+
+    private static String summaryOf(Node member) {
+        DrbdStatus now = DrbdEvents.parse(member.output("drbdsetup", "events2", "--now", "r0"))
+                .orElseThrow();
+        Evidence alone = now.isDetached()
+                ? Evidence.UNKNOWN
+                : Evidence.of(!member.sh("drbdadm get-gi r0 || :").matches("(?s)\\w+:0+:.*"));
+        return summary(now, alone);
+    }
+
+    /** The facts that the rules use. */
+    private static String summary(DrbdStatus now, Evidence wroteAlone) {
+        return List.of(
+                        now.isPrimary() ? "Primary" : "Secondary",
+                        now.connection(),
+                        now.disk(),
+                        now.isConnected() ? now.peerDisk() : Disk.UNKNOWN,
+                        now.replication(),
+                        now.frozen() ? "frozen" : "not frozen",
+                        "wrote alone: " + wroteAlone)
+                .toString();
+    }
+}
