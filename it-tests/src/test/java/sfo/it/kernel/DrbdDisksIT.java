@@ -233,6 +233,19 @@ class DrbdDisksIT extends Scenario {
         a.sfo.whenReady("move demo -y");
         records.writeAndVerify(b);
         cluster.awaitMirrors(b, a);
+
+        // If the replica is lost as well, the older disk is served only on request, and the newer data is kept.
+        b.disk().failWrites();
+        b.sh("dd if=/dev/zero of=" + TANK + "/newer count=1 conv=fsync");
+        b.sfo.awaitReason("DISK-DETACHED");
+        a.cutPower();
+        b.sfo.awaitReason("NOT-SERVED");
+        b.disk().repair();
+        assertThat(b.sfo.attempt("resume demo --override test").exit()).isNotZero();
+        b.sfo.must("resume demo --override test --accept-loss");
+        records.writeAndVerify(b);
+        cluster.start();
+        a.sfo.awaitSync("SOLO");
     }
 
     @Test

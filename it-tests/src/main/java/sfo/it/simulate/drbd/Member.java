@@ -165,7 +165,8 @@ final class Member implements DrbdExecutor.Host {
     @Override
     public void run(Command command, DrbdFacts facts) throws HostException {
         switch (command) {
-            case START, REATTACH -> restart();
+            case START -> resource.start();
+            case START_OR_STOP, REATTACH -> restart();
             case REQUIRE_OWN_DISK, REQUIRE_UNUSED, PAIR, KEEP_OLDER_COPY, ENABLE_HOLD -> {}
             case RESTORE_OLDER_COPY -> throw new AssertionError("the model has no older copy");
             case CONNECT -> {

@@ -97,7 +97,14 @@ final class DrbdHold {
         }
         // New options are written to the disk, which may hang while the primary is frozen.
         if (lacksHandler && !now.isDetached() && !now.frozen()) {
-            side.admin(volume, call, "disk-options");
+            side.admin(
+                    volume,
+                    call,
+                    "--",
+                    "--on-io-error=call-local-io-error",
+                    "--disk-flushes=yes",
+                    "--md-flushes=yes",
+                    "disk-options");
             lacksHandler = false;
         }
     }

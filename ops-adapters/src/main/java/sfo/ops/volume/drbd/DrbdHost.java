@@ -114,7 +114,8 @@ record DrbdHost(DrbdVolume side, Volume volume, Optional<Claim> requester, Call 
     @Override
     public void run(Command command, DrbdFacts facts) throws HostException {
         switch (command) {
-            case START -> start();
+            case START -> side.up(volume, call);
+            case START_OR_STOP -> startOrStop();
             case REATTACH -> requireDisk(side.reattach(volume, call));
             case REQUIRE_OWN_DISK -> side.disk.requireSame(volume, call);
             case REQUIRE_UNUSED -> requireUnused();
@@ -137,12 +138,7 @@ record DrbdHost(DrbdVolume side, Volume volume, Optional<Claim> requester, Call 
         }
     }
 
-    /** Stops a managed resource again if its disk fails, so that the next attempt attaches the disk at once. */
-    private void start() throws HostException {
-        if (side.backing(volume).isEmpty()) {
-            side.up(volume, call);
-            return;
-        }
+    private void startOrStop() throws HostException {
         try {
             requireDisk(side.up(volume, call));
         } catch (HostException e) {

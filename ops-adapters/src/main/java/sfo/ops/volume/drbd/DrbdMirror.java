@@ -437,6 +437,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
     private static boolean isOverdue(DrbdVolume side, Volume volume) throws HostException {
         return side.backing(volume).isPresent()
                 && (side.older(volume).dropIfShortOfSpace(Call.within(INSPECT_TIMEOUT))
+                        || side.awaitsItsDisk()
                         || side.reported
                                 .filter(now -> side.link.isUninvited(volume, now) || side.protection.isDue(now))
                                 .isPresent());

@@ -105,6 +105,11 @@ final class DrbdVolume {
         return changed;
     }
 
+    /** Whether a stopped resource was last reported as failed, and its disk should be inspected again. */
+    boolean awaitsItsDisk() {
+        return reported.isEmpty() && announced.contains(Sync.FAILED) && isRetryDue();
+    }
+
     /**
      * Makes the next tick inspect again, because the kernel does not repeat an event. Returns whether the failure is
      * new.

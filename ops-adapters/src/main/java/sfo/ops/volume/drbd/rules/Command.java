@@ -4,6 +4,8 @@ package sfo.ops.volume.drbd.rules;
 public enum Command {
     /** Attaches the disk, without connecting. */
     START,
+    /** Like {@link #START}, but stops the resource again if its disk fails, so that the next attempt needs no pause. */
+    START_OR_STOP,
     /** Stops the resource and starts it again, without connecting. Fails unless the disk then works. */
     REATTACH,
     /** Fails unless the disk is the one that was recorded for the volume. */

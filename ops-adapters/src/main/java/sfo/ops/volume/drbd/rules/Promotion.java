@@ -21,7 +21,8 @@ public record Promotion(Claim claim, boolean lossAccepted) implements Rule {
     public Decision decide(DrbdFacts facts) {
         Decision decision = Decision.keep(facts);
         if (facts.needsStart()) {
-            return decision.run(Command.START).repeat();
+            return decision.run(facts.isManaged() ? Command.START_OR_STOP : Command.START)
+                    .repeat();
         }
         DrbdStatus now = facts.status().orElseThrow();
         // Accept a connection even if the local disk was detached, because DRBD then serves the data from the replica.
