@@ -31,6 +31,7 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Fault;
+import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Timings;
@@ -152,8 +153,11 @@ public final class ResumeMachine {
 
     /** Going back in time needs the operator's consent (I4). */
     private boolean refusesOutdated(OperatorRequest.Resume request) {
-        return !health.outdatedVolumes().isEmpty()
-                && !(request.acceptLoss() && OutdatedCopies.areServable(replicas.states()));
+        // A disk that failed while the replica continued is reported as failed, although it may work again.
+        List<MirrorState> copies = replicas.states().stream()
+                .filter(state -> !state.otherCopies().peerComplete())
+                .toList();
+        return !health.outdatedVolumes().isEmpty() && !(request.acceptLoss() && OutdatedCopies.areServable(copies));
     }
 
     private void refuseOutdated() {

@@ -140,7 +140,7 @@ public final class Sagas {
                 .filter(volume -> suspect.isEmpty() ? acceptLoss : suspect.contains(volume.name()));
         Plan checking = PlanVariants.checking(
                 plan, notSkipped(volumes, context.journal().skipped()));
-        return acceptLoss ? PlanVariants.discardingDamagedLogs(checking) : checking;
+        return acceptLoss ? PlanVariants.acceptingLoss(PlanVariants.discardingDamagedLogs(checking)) : checking;
     }
 
     private static List<String> notSkipped(Stream<Volume> volumes, List<String> skipped) {
