@@ -406,6 +406,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 if (!side.announce(List.of(is.role(), is.sync(), is.link(), is.hold(), is.copies(), is.detail()))) {
                     return;
                 }
+                side.offer(is);
             } catch (HostException | RuntimeException e) {
                 if (!side.onInspectionFailed()) {
                     return;
@@ -453,7 +454,12 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             }
             try {
                 side.protection.claimIfDown(record.get().volume(), call);
-                return SplitBrainCopy.listed(new DrbdObserver(side).examine(call), data.resolve(group));
+                Optional<MirrorState> offered = side.takeOffered()
+                        .filter(any ->
+                                !told.contains(DrbdVolume.resource(record.get().volume())));
+                return SplitBrainCopy.listed(
+                        offered.isPresent() ? offered.get() : new DrbdObserver(side).examine(call),
+                        data.resolve(group));
             } catch (HostException e) {
                 side.onInspectionFailed();
                 MirrorRecord is = record.get();
@@ -730,7 +736,9 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 }
             }
             side.file.save(record.of(volume).under(claim).linked(session, "", Optional.of(target)));
-            side.connect(volume, call);
+            if (!now.isConnected() || DrbdLink.hasSpares(volume)) {
+                side.connect(volume, call);
+            }
         }
     }
 
@@ -756,6 +764,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         DrbdVolume side = side(group, volume.name());
         synchronized (side) {
             side.hold.want(hold);
+            side.withdrawOffer();
         }
     }
 

@@ -26,6 +26,7 @@ import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -40,6 +41,8 @@ final class DrbdVolume {
 
     /** The interval between attempts to reattach a failed disk. */
     private static final Duration REATTACH = Duration.ofMinutes(1);
+
+    private static final Duration OFFER = Duration.ofMillis(500);
 
     private static final Duration ADDRESS_TIMEOUT = Duration.ofSeconds(10);
 
@@ -78,6 +81,11 @@ final class DrbdVolume {
     /** The summary of the state that was last reported; empty after an inspection has failed. */
     private List<?> announced = List.of(Sync.NEW);
 
+    /** The state that the watcher has just announced. The agent reads it at once, which then costs no process. */
+    private Optional<MirrorState> offered = Optional.empty();
+
+    private long offeredAt;
+
     private long attachedAt = System.nanoTime();
 
     DrbdVolume(Exec exec, RecordFile file, DiskIdFile identity, Optional<DrbdFiles> files) {
@@ -103,6 +111,23 @@ final class DrbdVolume {
         boolean changed = !summary.equals(announced);
         announced = summary;
         return changed;
+    }
+
+    void offer(MirrorState state) {
+        offered = Optional.of(state);
+        offeredAt = System.nanoTime();
+    }
+
+    void withdrawOffer() {
+        offered = Optional.empty();
+    }
+
+    /** Returns the announced state once, unless it is old or an operation has run since. */
+    Optional<MirrorState> takeOffered() throws HostException {
+        boolean current = System.nanoTime() - offeredAt < OFFER.toNanos() && looked.equals(file.record());
+        Optional<MirrorState> state = current ? offered : Optional.empty();
+        withdrawOffer();
+        return state;
     }
 
     /** Whether a stopped resource was last reported as failed, and its disk should be inspected again. */
@@ -195,6 +220,7 @@ final class DrbdVolume {
 
     /** Runs drbdadm on the connection to the other appliance only. A tiebreaker must stay connected to keep quorum. */
     String adminReplica(Volume volume, Call call, String... arguments) throws HostException {
+        withdrawOffer();
         return exec.need(call, replicaCommand(volume, call, arguments), "").strip();
     }
 
@@ -248,6 +274,7 @@ final class DrbdVolume {
 
     /** Empty if the resource is down. Throws if that is not known. */
     Optional<DrbdStatus> status(Volume volume, Call call) throws HostException {
+        withdrawOffer();
         Exec.Output said = exec.run(call, "drbdsetup", "events2", "--now", "--statistics", resource(volume));
         boolean noModule = Files.notExists(files.map(DrbdFiles::driver).orElse(DrbdFiles.DRIVER));
         if (!said.ok() && !noModule && !said.err().contains("No such resource")) {

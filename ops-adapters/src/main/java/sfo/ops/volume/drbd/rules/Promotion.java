@@ -48,7 +48,7 @@ public record Promotion(Claim claim, boolean lossAccepted) implements Rule {
             Reason reason = DrbdStates.noQuorum(facts.volume().drbd().orElseThrow());
             return decision.refuse(reason.text() + ". " + reason.mend());
         }
-        decision = decision.runIf(now.isConsistent(), Command.REQUIRE_OWN_DISK)
+        decision = decision.runIf(!connected && now.isConsistent(), Command.REQUIRE_OWN_DISK)
                 .store(promoted(facts, connected))
                 .clear(Marker.DISCARDABLE, Marker.DISTRUSTED);
         return connected
