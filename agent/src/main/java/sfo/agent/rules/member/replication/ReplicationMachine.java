@@ -23,6 +23,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeProgress;
 import sfo.protocol.peer.MirrorMessage;
 
 /**
@@ -183,6 +184,7 @@ public final class ReplicationMachine {
         for (MirrorState mirror : mirrors()) {
             switch (memory.stateOf(self, mirror)) {
                 case STANDALONE -> askToOpen(mirror);
+                case BLOCKED -> askToReopen(mirror);
                 case UNCONFIRMED -> {
                     Assignment active = assignment.orElseThrow();
                     Volume volume = active.group().volume(mirror.volume()).orElseThrow();
@@ -195,7 +197,7 @@ public final class ReplicationMachine {
                         }
                     }
                 }
-                case INACTIVE, DISABLED, BLOCKED, CONNECTING, RESYNCING, REPLICATING -> {}
+                case INACTIVE, DISABLED, CONNECTING, RESYNCING, REPLICATING -> {}
             }
         }
     }
@@ -208,6 +210,25 @@ public final class ReplicationMachine {
             sendToStandby(
                     mirror,
                     (volume, claim) -> new MirrorMessage.OpenTarget(self, group, volume, claim, lossAccepted, branch));
+        }
+    }
+
+    /**
+     * With the policy BLOCK, writes wait for the old export, which a standby that has rebooted opens only on request. No
+     * resync follows, so the replica must have all the acknowledged progress. It cannot be ahead of a running primary.
+     */
+    private void askToReopen(MirrorState mirror) {
+        boolean blocks = assignment
+                .flatMap(it -> it.group().volume(mirror.volume()))
+                .filter(volume -> volume.onLinkLoss() == Volume.LinkLoss.BLOCK)
+                .isPresent();
+        Optional<BranchPoint> branch = Optional.ofNullable(copies.get(mirror.volume()))
+                .map(facts -> facts.history().held())
+                .filter(held -> !held.equals(VolumeProgress.NONE))
+                .map(held -> new BranchPoint(held.fileSystem(), held.index(), Long.MAX_VALUE));
+        if (blocks && branch.isPresent()) {
+            sendToStandby(
+                    mirror, (volume, claim) -> new MirrorMessage.OpenTarget(self, group, volume, claim, false, branch));
         }
     }
 

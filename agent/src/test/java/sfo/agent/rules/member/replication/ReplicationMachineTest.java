@@ -3,11 +3,15 @@ package sfo.agent.rules.member.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import sfo.agent.rules.Sample;
+import sfo.agent.rules.progress.CopyFacts;
+import sfo.agent.rules.progress.CopyHistory;
+import sfo.protocol.model.BranchPoint;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
@@ -16,6 +20,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeProgress;
 import sfo.protocol.peer.MirrorMessage;
 
 /** The handshake between a, which is active, and its standby b. */
@@ -216,9 +221,8 @@ class ReplicationMachineTest {
                 .containsExactly(new MirrorTask.Confirm(TANK, CLAIM, "link"));
     }
 
-    @Test
-    void tellsAReplicaThatStillOffersTheEndedLinkOfABlockingVolume() {
-        Volume blocking = new Volume(
+    private static Volume blocking() {
+        return new Volume(
                 TANK.name(),
                 TANK.bytes(),
                 TANK.fileSystem(),
@@ -226,7 +230,43 @@ class ReplicationMachineTest {
                 Volume.LinkLoss.BLOCK,
                 TANK.port(),
                 TANK.backing());
-        var connect = new MirrorTask.Connect(blocking, new MirrorMessage.TargetOpened("b", "files", CLAIM, TARGET));
+    }
+
+    @Test
+    void asksForTheExportThatWritesWaitForOnlyWithThePolicyBlock() {
+        Agent a = new Agent("a", Role.PRIMARY, Sync.BLOCKED);
+        VolumeProgress held = new VolumeProgress("fs", 40, 0);
+        CopyFacts copy = new CopyFacts(
+                CopyHistory.NONE.written(held, true), CopyFacts.Reading.NOT_NEEDED, Optional.empty(), true);
+        a.on(new MirrorInput.Copies(Map.of("tank", copy)));
+        assertThat(a.reads(Role.PRIMARY, Sync.BLOCKED).sent())
+                .as("writes that wait for the vote")
+                .isEmpty();
+
+        a.on(new MirrorInput.Assigned(Optional.of(new Assignment(
+                GROUP.withVolumes(List.of(blocking())), CLAIM, true, Set.of(), ReplicaRecord.NONE, false))));
+        assertThat(a.reads(Role.PRIMARY, Sync.BLOCKED).sent())
+                .containsExactly(new MirrorMessage.OpenTarget(
+                        "a",
+                        "files",
+                        blocking(),
+                        CLAIM,
+                        false,
+                        Optional.of(new BranchPoint("fs", 40, Long.MAX_VALUE))));
+        assertThat(a.receives(new MirrorMessage.TargetOpened("b", "files", CLAIM, TARGET))
+                        .tasks())
+                .as("QEMU reconnects by itself")
+                .isEmpty();
+
+        a.on(new MirrorInput.Copies(Map.of()));
+        assertThat(a.reads(Role.PRIMARY, Sync.BLOCKED).sent())
+                .as("a restored replica could not be recognised")
+                .isEmpty();
+    }
+
+    @Test
+    void tellsAReplicaThatStillOffersTheEndedLinkOfABlockingVolume() {
+        var connect = new MirrorTask.Connect(blocking(), new MirrorMessage.TargetOpened("b", "files", CLAIM, TARGET));
         Agent a = new Agent("a", Role.PRIMARY, Sync.SOLO);
 
         assertThat(a.on(new MirrorInput.TaskEnded(connect, "")).sent()).isEmpty();
