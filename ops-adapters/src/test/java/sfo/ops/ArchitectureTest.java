@@ -1,9 +1,13 @@
 package sfo.ops;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.targetOwner;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -11,10 +15,17 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.time.Clock;
+import java.util.Random;
+import java.util.UUID;
+import sfo.ops.volume.state.Evidence;
+import sfo.ops.volume.state.MirrorRecord;
 
 /** The dependency rules of the adapters. */
 @AnalyzeClasses(packages = "sfo.ops", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
+    private static final String STORAGE_RULES = "sfo.ops.volume.qemu.rules";
+
     @ArchTest
     static final ArchRule adaptersKnowWhatTravelsAndTheSettings = noClasses()
             .should()
@@ -50,6 +61,38 @@ class ArchitectureTest {
             .resideOutsideOfPackage("sfo.ops.exec..")
             .should()
             .dependOnClassesThat(belongToAnyOf(ProcessBuilder.class));
+
+    /** The simulator runs an engine's rules, so they must get everything that they know as arguments. */
+    @ArchTest
+    static final ArchRule storageRulesUseNoIo = classes()
+            .that()
+            .resideInAPackage(STORAGE_RULES)
+            .should()
+            .onlyDependOnClassesThat(resideInAnyPackage(
+                            STORAGE_RULES,
+                            "sfo.protocol.model",
+                            "java.lang..",
+                            "java.time",
+                            "java.util",
+                            "java.util.function",
+                            "java.util.regex",
+                            "java.util.stream",
+                            "org.jspecify..")
+                    .or(belongToAnyOf(Evidence.class, MirrorRecord.class)))
+            .andShould()
+            .onlyDependOnClassesThat(
+                    not(belongToAnyOf(System.class, Thread.class, Clock.class, Random.class, UUID.class)));
+
+    /** These methods of a record read the clock or the boot ID. */
+    @ArchTest
+    static final ArchRule storageRulesReadNoClock = noClasses()
+            .that()
+            .resideInAPackage(STORAGE_RULES)
+            .should()
+            .accessTargetWhere(target(name("now"))
+                    .and(targetOwner(resideInAPackage("java.time")))
+                    .or(target(nameMatching("as|in|fresh|ofThisBoot|state"))
+                            .and(targetOwner(belongToAnyOf(MirrorRecord.class)))));
 
     /** Targets and LUNs are configured through the server's socket and probed by the built-in initiator. */
     @ArchTest

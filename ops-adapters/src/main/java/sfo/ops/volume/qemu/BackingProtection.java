@@ -14,6 +14,7 @@ import sfo.ops.volume.guard.BackingFindings;
 import sfo.ops.volume.guard.ChangeDetector;
 import sfo.ops.volume.guard.DeviceLock;
 import sfo.ops.volume.guard.Trust;
+import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.MirrorState.Sync;
@@ -91,9 +92,10 @@ final class BackingProtection {
         return changes.trust() == Trust.CHANGED;
     }
 
-    /** Whether the replicas must be compared, because copying the tracked writes may not make them identical. */
-    boolean needsComparison() {
-        return changes.trust() != Trust.UNCHANGED;
+    /** Whether nothing but the mirror has written to the backing. */
+    Evidence isUnchanged() {
+        Trust trust = changes.trust();
+        return trust == Trust.UNVERIFIED ? Evidence.UNKNOWN : Evidence.of(trust == Trust.UNCHANGED);
     }
 
     /** Throws unless the backing exists and nothing else is using it. */

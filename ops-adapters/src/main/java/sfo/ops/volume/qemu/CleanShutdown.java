@@ -10,6 +10,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.volume.Backing;
+import sfo.ops.volume.qemu.rules.Job;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -42,7 +43,7 @@ final class CleanShutdown {
         side.examine(call);
         MirrorRecord record = side.needRecord();
         if (!isMirroredSynchronously(record)
-                || side.jobs.mirror(call) != MirrorJobs.Mirroring.READY
+                || side.jobs.mirror(call) != Job.READY
                 || side.jobs.hasPendingWrites(call)) {
             return;
         }

@@ -10,6 +10,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
+import sfo.ops.volume.qemu.rules.SecondaryRules;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -95,7 +96,7 @@ final class KeyRenewal {
         }
         if (record.sync() != Sync.LOST
                 || side.connected()
-                || !Secondary.mayWait(record, record.volume(), record.claim())) {
+                || !SecondaryRules.mayWait(side.facts(), record.volume(), record.claim())) {
             return false;
         }
         Secondary.open(mirror, side, record.volume(), record.claim(), false, call);

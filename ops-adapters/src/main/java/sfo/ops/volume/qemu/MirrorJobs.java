@@ -11,6 +11,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.qemu.daemon.Qmp;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
+import sfo.ops.volume.qemu.rules.Job;
 import sfo.protocol.model.ResyncProgress;
 import sfo.protocol.model.Volume;
 
@@ -19,13 +20,6 @@ final class MirrorJobs {
     private static final String JOB = "mirror";
     private static final Duration POLL = Duration.ofMillis(2);
     private static final Duration SLOWEST_POLL = Duration.ofMillis(200);
-
-    /** The state of the mirror job; {@code NONE} if there is no job. */
-    enum Mirroring {
-        NONE,
-        COPYING,
-        READY
-    }
 
     private final StorageDaemon daemon;
     private final long limit;
@@ -66,13 +60,11 @@ final class MirrorJobs {
      * Applies the current rate limit while the job resyncs, even if an earlier agent started it. Lifts the limit
      * afterwards, because it would throttle asynchronous replication.
      */
-    void pace(Mirroring mirroring, Call call) throws HostException {
-        if (mirroring != Mirroring.NONE) {
+    void pace(Job job, Call call) throws HostException {
+        if (job.runs()) {
             try {
                 daemon.execute(
-                        call,
-                        "block-job-set-speed",
-                        Map.of("device", JOB, "speed", mirroring == Mirroring.COPYING ? limit : 0));
+                        call, "block-job-set-speed", Map.of("device", JOB, "speed", job == Job.COPYING ? limit : 0));
             } catch (Qmp.Refused endedMeanwhile) {
                 // The job has ended in the meantime. The next probe will notice that.
             }
@@ -84,13 +76,16 @@ final class MirrorJobs {
         return limit > 0 && bytes > limit;
     }
 
-    /** The state of the mirror job. A failed job counts as NONE, even before it is dismissed. */
-    Mirroring mirror(Call call) throws HostException {
-        String status = job(JOB, call).map(j -> j.path("status").asText()).orElse("");
-        return switch (status) {
-            case "", "concluded", "aborting" -> Mirroring.NONE;
-            case "ready" -> Mirroring.READY;
-            default -> Mirroring.COPYING;
+    Job mirror(Call call) throws HostException {
+        return job(JOB, call).map(MirrorJobs::state).orElse(Job.NONE);
+    }
+
+    private static Job state(JsonNode job) {
+        return switch (job.path("status").asText()) {
+            case "concluded" -> job.has("error") ? Job.FAILED : Job.NONE;
+            case "aborting" -> Job.FAILED;
+            case "ready" -> Job.READY;
+            default -> Job.COPYING;
         };
     }
 

@@ -17,6 +17,7 @@ import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.ScratchSpace;
+import sfo.ops.volume.qemu.rules.ExportName;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.MirrorState.Sync;
 
@@ -142,7 +143,7 @@ record OlderCopy(Exec exec, QemuVolume side, Backing backing, Path folder) {
         }
         // Forget the session, so that a returning primary compares the disks. The restore undoes the writes that the
         // primary has sent.
-        side.save(side.needRecord().linked("", Secondary.SOME, Optional.empty()));
+        side.save(side.needRecord().linked("", ExportName.UNKNOWN_BASE, Optional.empty()));
         try {
             if (!Files.exists(restoring())) {
                 close(call);

@@ -3,7 +3,6 @@ package sfo.ops.volume.qemu;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -16,9 +15,12 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Tools;
 import sfo.ops.volume.disk.DiskErrors;
 import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.qemu.rules.Bitmaps;
+import sfo.ops.volume.qemu.rules.CopyFacts;
+import sfo.ops.volume.qemu.rules.RoleRules;
 import sfo.ops.volume.state.Claims;
+import sfo.ops.volume.state.Evidence;
 import sfo.ops.volume.state.MirrorRecord;
-import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
@@ -129,80 +131,22 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
     private void promote(PrimaryVolume resource, Call call) throws HostException {
         mirror.with(resource.group(), resource.volume().name(), side -> {
             side.examine(call);
-            awaitRelease(side);
-            MirrorRecord record = side.needRecord();
+            if (RoleRules.awaitsVote(side.facts())) {
+                side.vote.awaitRelease();
+            }
+            CopyFacts facts = side.facts();
+            MirrorRecord record = facts.record();
             boolean restarts = record.role() == Role.PRIMARY
-                    && record.ofThisBoot()
+                    && facts.isOfThisBoot()
                     && Claims.continues(record.claim(), resource.claim());
             Claim claim = restarts ? record.claim() : resource.claim();
             Claims.refuseStale(record, claim);
-            if (!side.coreDaemon.running() || record.role() != Role.PRIMARY) {
+            if (!facts.isRunningPrimary()) {
                 mirror.guard(side, resource.volume()).verify(call);
             }
-            if (record.role() != Role.PRIMARY && record.sync() == Sync.INCONSISTENT) {
-                throw new HostException("volume " + side.name + " is inconsistent: a resync has been incomplete since "
-                        + record.since() + ", so this replica cannot be promoted. Bring the primary back online first");
-            }
-            if (record.role() != Role.PRIMARY) {
-                Secondary.stopExport(side, call); // Disconnects the previous primary.
-                side.front.forget(call);
-            }
-            boolean equalToReplica = side.cleanShutdown.consume(record) && !side.coreDaemon.running();
-            // A volume that is in use keeps its size until QemuGrowth changes it.
-            boolean inUse = record.role() == Role.PRIMARY && side.coreDaemon.running();
-            Volume volume =
-                    inUse ? resource.volume().withBytes(record.volume().bytes()) : side.neverShrunk(resource.volume());
-            side.save((record.role() == Role.PRIMARY ? again(side, record, claim) : promoted(side, record, resource))
-                    .of(volume));
-            if (record.role() != Role.PRIMARY && side.coreDaemon.hasWorkingUpdate(call)) {
-                // Stop the daemon while it is unused, so that the start below runs the updated QEMU.
-                side.coreDaemon.end(call);
-            }
-            if (equalToReplica) {
-                mirror.startCore(side, volume, call);
-                if (!side.protection.needsComparison()) {
-                    side.core.addBitmap(QemuVolume.bitmap(record.session()), call);
-                }
-            }
-            serve(side, volume, call);
+            Evidence shutDownEqual = side.cleanShutdown.consume(record) ? Evidence.YES : Evidence.UNKNOWN;
+            side.execute(RoleRules.promote(facts, resource.volume(), claim, shutDownEqual), call);
         });
-    }
-
-    /**
-     * Waits for the write hold to be released if the primary will serve without its replica, as after a daemon restart
-     * or a failed growth.
-     */
-    private static void awaitRelease(QemuVolume side) throws HostException {
-        MirrorRecord record = side.needRecord();
-        boolean mirrors = record.sync() == Sync.REPLICATING || record.sync() == Sync.BLOCKED;
-        if (record.role() != Role.PRIMARY || !(record.ofThisBoot() || side.coreDaemon.running())) {
-            // Releasing the writes is safe, because the voters record the replica as outdated before a group resumes.
-            side.vote.release();
-        } else if (!mirrors || !side.coreDaemon.running()) {
-            side.vote.awaitRelease();
-        }
-    }
-
-    private static MirrorRecord promoted(QemuVolume side, MirrorRecord record, PrimaryVolume resource) {
-        Sync was = record.sync() == Sync.REPLICATING ? Sync.LOST : record.sync();
-        Instant since = record.sync() == Sync.REPLICATING ? side.lastAlive(record) : record.since();
-        return record.after(
-                        Optional.of(new MirrorRecord.Prior(record.role(), record.claim(), was, since, record.boot())))
-                .under(resource.claim())
-                .linked("", "", Optional.empty())
-                .as(Role.PRIMARY, Sync.SOLO, was == Sync.LOST ? since : RecordStamps.now());
-    }
-
-    private static MirrorRecord again(QemuVolume side, MirrorRecord record, Claim claim) {
-        MirrorRecord next = record.under(claim);
-        if (!side.coreDaemon.running() && record.sync() != Sync.SOLO) {
-            boolean synced = record.sync() != Sync.SYNCING;
-            if (synced) {
-                side.goesAlone();
-            }
-            next = next.as(Role.PRIMARY, Sync.SOLO, synced ? side.lastAlive(record) : record.since());
-        }
-        return next;
     }
 
     void serve(QemuVolume side, Volume volume, Call call) throws HostException {
@@ -268,10 +212,11 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
                     // reconnects while the mirror ends.
                     side.front.abort(call);
                 }
-                Primary.disconnect(side, call);
+                Primary.disconnect(side, true, call);
             }
-            side.save(demoted(side, before.get("served").equals("yes"), call));
-            side.vote.release();
+            CopyFacts facts = side.facts();
+            Bitmaps bitmaps = facts.daemonRuns() ? side.bitmaps(call) : Bitmaps.UNKNOWN;
+            side.execute(RoleRules.demote(facts, before.get("served").equals("yes"), bitmaps), call);
         }
         if (side.front.running() || !side.coreDaemon.running() || side.core.servesFront(call)) {
             boolean wasReplica =
@@ -293,22 +238,6 @@ final class PrimaryAdapter implements Adapter<PrimaryVolume> {
             guard.verify(call);
         }
         mirror.startCore(side, volume, call);
-    }
-
-    /**
-     * Returns the record to store after a demotion.
-     *
-     * @param served whether clients may have written, so that the state before the promotion cannot be restored
-     */
-    private static MirrorRecord demoted(QemuVolume side, boolean served, Call call) throws HostException {
-        MirrorRecord record = side.needRecord();
-        boolean equal = side.coreDaemon.running() && side.core.bitmaps(call).getOrDefault(QemuVolume.ORDERLY, 1L) == 0;
-        MirrorRecord next = record.linked("", "", Optional.empty()).after(Optional.empty());
-        if (equal) {
-            return next.as(Role.IDLE, Sync.CLEAN, RecordStamps.now());
-        }
-        Optional<MirrorRecord.Prior> prior = record.prior();
-        return prior.isPresent() && !served ? next.again(prior.get()) : side.ended(next);
     }
 
     private void end(QemuVolume side, Call call) throws HostException {

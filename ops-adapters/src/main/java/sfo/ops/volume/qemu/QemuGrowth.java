@@ -12,6 +12,8 @@ import sfo.ops.volume.Backing;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.Growth;
 import sfo.ops.volume.Mirror;
+import sfo.ops.volume.qemu.rules.Bitmaps;
+import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Hold;
@@ -146,14 +148,19 @@ public record QemuGrowth(QemuMirror mirror) implements DeviceGrowth {
         try {
             side.core.stopExport(call);
             needReplicating(side, call);
-            Primary.disconnect(side, call);
+            Primary.disconnect(side, true, call);
             unlinkedSince = OptionalLong.of(System.nanoTime());
             side.save(side.needRecord().of(volume));
             mirror.startCore(side, volume, call);
-            side.core.addBitmap(QemuVolume.bitmap(before.session()), call);
+            side.core.addBitmap(Bitmaps.since(before.session()), call);
             Target target = replica.reopen(before.session());
             unlinkedSince = OptionalLong.empty();
-            Primary.connect(mirror, side, volume, before.claim(), target, true, Mirror.OtherSide.EQUAL, call);
+            Primary.connect(
+                    mirror,
+                    side,
+                    new ResyncRules.Request(volume, before.claim(), target, true),
+                    Mirror.OtherSide.EQUAL,
+                    call);
             while (side.needRecord().sync() == Sync.SYNCING) {
                 call.check("restarting the mirror of " + side.name);
                 side.examine(call);

@@ -31,8 +31,12 @@ import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.guard.BackingFindings;
 import sfo.ops.volume.qemu.daemon.FuseExport;
+import sfo.ops.volume.qemu.rules.PrimaryRules;
+import sfo.ops.volume.qemu.rules.ResyncRules;
+import sfo.ops.volume.qemu.rules.SecondaryRules;
 import sfo.ops.volume.state.MarkerFile;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
@@ -83,7 +87,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         this.exec = exec;
         this.zfs = zfs;
         this.fuse = new FuseExport(exec);
-        this.sides = new QemuVolumes(exec, data, run, network, tick);
+        this.sides = new QemuVolumes(this, data, run, network, tick);
         this.renewal = new KeyRenewal(this);
         sides.afterProbe(QemuVolume::updateErrorHold);
         sides.afterProbe(QemuHealth::endRepeatedRead);
@@ -466,7 +470,8 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         instant().begin(side(group, volume.name()), call);
         with(group, volume.name(), side -> {
             Sync before = side.needRecord().sync();
-            Secondary.begins(side, claim, target, call);
+            side.examine(call);
+            side.execute(SecondaryRules.begin(side.facts(), claim, target), call);
             if (side.errors.has(backing(group, volume).path(), DiskErrors.Failure.READ)) {
                 // Keep no older copy on a disk with read errors. Saving an unreadable block would fail the write that
                 // repairs it.
@@ -483,8 +488,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     public void targetSynced(String group, Volume volume, Claim claim, String link, Call call) throws HostException {
         with(group, volume.name(), side -> {
             boolean resyncing = side.needRecord().sync() == Sync.INCONSISTENT;
-            Secondary.synced(side, claim, link, call);
+            side.examine(call);
+            side.execute(SecondaryRules.confirm(side.facts(), claim, link), call);
             if (resyncing) {
+                side.alive(RecordStamps.now());
                 side.errors.onResynced(backing(group, volume).path());
             }
             older(side, volume).drop(call);
@@ -494,12 +501,18 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     @Override
     public void closeTarget(String group, Volume volume, boolean inOrder, Call call) throws HostException {
-        with(group, volume.name(), side -> Secondary.close(side, inOrder, call));
+        with(
+                group,
+                volume.name(),
+                side -> side.execute(SecondaryRules.close(side.facts(), inOrder, side.protection.isUnchanged()), call));
     }
 
     @Override
     public void distrustReplica(String group, Volume volume, boolean ahead, Call call) throws HostException {
-        with(group, volume.name(), side -> Secondary.distrust(side, ahead, call));
+        with(group, volume.name(), side -> {
+            side.examine(call);
+            side.execute(SecondaryRules.distrust(side.facts(), ahead), call);
+        });
     }
 
     @Override
@@ -509,7 +522,12 @@ public final class QemuMirror implements Mirror, AutoCloseable {
         with(
                 group,
                 volume.name(),
-                side -> Primary.connect(this, side, side.neverShrunk(volume), claim, target, equal, other, call));
+                side -> Primary.connect(
+                        this,
+                        side,
+                        new ResyncRules.Request(side.neverShrunk(volume), claim, target, equal),
+                        other,
+                        call));
     }
 
     @Override
@@ -530,7 +548,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     public void disconnect(String group, Volume volume, Call call) throws HostException {
         with(group, volume.name(), side -> {
             side.vote.awaitRelease();
-            Primary.disconnect(side, call);
+            Primary.disconnect(side, false, call);
         });
     }
 
@@ -542,7 +560,7 @@ public final class QemuMirror implements Mirror, AutoCloseable {
 
     @Override
     public void disconnectUnused(String group, Volume volume, Call call) throws HostException {
-        with(group, volume.name(), side -> Primary.disconnect(side, call));
+        with(group, volume.name(), side -> Primary.disconnect(side, true, call));
     }
 
     @Override
@@ -553,7 +571,10 @@ public final class QemuMirror implements Mirror, AutoCloseable {
     @Override
     public void releaseWrites(String group, Volume volume, String link, boolean discardable, Call call)
             throws HostException {
-        with(group, volume.name(), side -> Primary.release(side, link, discardable, call));
+        with(group, volume.name(), side -> {
+            side.examine(call);
+            side.execute(PrimaryRules.release(side.facts(), link, side.vote.isLost(), discardable), call);
+        });
     }
 
     @Override

@@ -38,7 +38,7 @@ final class QemuStates {
         boolean core = side.coreDaemon.running();
         boolean front = side.front.running();
         if (!core && !front && !record.ofThisBoot()) {
-            MirrorRecord ended = side.ended(record);
+            MirrorRecord ended = side.facts().ended();
             String how = ended.sync() == Sync.SOLO ? "standalone" : "replicating";
             return ended.state(Role.IDLE, ended.sync(), 0, "was primary (" + how + ") when it stopped");
         }

@@ -21,6 +21,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
 import sfo.ops.exec.Suspension;
 import sfo.ops.volume.DiskProbe;
+import sfo.ops.volume.Mirror;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.disk.DiskErrors;
@@ -35,8 +36,15 @@ import sfo.ops.volume.qemu.link.RetryPause;
 import sfo.ops.volume.qemu.link.StallWatch;
 import sfo.ops.volume.qemu.link.VoteHold;
 import sfo.ops.volume.qemu.link.WriteHold;
+import sfo.ops.volume.qemu.rules.Bitmaps;
+import sfo.ops.volume.qemu.rules.CopyFacts;
+import sfo.ops.volume.qemu.rules.Decision;
+import sfo.ops.volume.qemu.rules.Job;
+import sfo.ops.volume.qemu.rules.PrimaryRules;
+import sfo.ops.volume.qemu.rules.SecondaryRules;
 import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
+import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ResyncProgress;
@@ -50,8 +58,7 @@ import sfo.protocol.model.Volume;
  */
 final class QemuVolume {
     private static final Logger LOG = LoggerFactory.getLogger(QemuVolume.class);
-    /** How long the new primary of a handover has to connect before the link counts as lost. */
-    private static final Duration FIRST_LINK = Duration.ofSeconds(10);
+    private static final String BOOT = RecordStamps.boot();
     /** A healthy mirror gets a full examination once in this many probes. */
     private static final int PROBES_PER_EXAMINATION = 5;
 
@@ -73,11 +80,10 @@ final class QemuVolume {
     final StallWatch stalls = new StallWatch();
     final RetryPause retries = new RetryPause();
     final LinkEvidence evidence = new LinkEvidence();
-    /** The bitmap of writes since the mirror stopped cleanly. While it is empty, the replicas are identical. */
-    static final String ORDERLY = "since-orderly-end";
 
     private final RecordFile file;
     private final Path folder;
+    private final QemuMirror mirror;
     private final QemuVolumes sides;
     private volatile @Nullable Resync resync;
     private @Nullable SplitBrainCopy kept;
@@ -98,13 +104,15 @@ final class QemuVolume {
      * @param folder the directory for sockets and pid files
      */
     QemuVolume(
-            Exec exec,
+            QemuMirror mirror,
             StorageNetwork network,
             String group,
             String name,
             Path records,
             Path folder,
             QemuVolumes sides) {
+        Exec exec = mirror.exec();
+        this.mirror = mirror;
         this.group = group;
         this.name = name;
         this.folder = folder;
@@ -168,6 +176,21 @@ final class QemuVolume {
     /** Keeps the larger size, so that a definition from before the volume grew cannot truncate its file system. */
     Volume neverShrunk(Volume volume) throws HostException {
         return volume.withBytes(Math.max(volume.bytes(), needRecord().volume().bytes()));
+    }
+
+    /** What the rules know about this copy, as of the last examination. Sends no request to a daemon. */
+    CopyFacts facts() throws HostException {
+        MirrorRecord record = needRecord();
+        return new CopyFacts(record, RecordStamps.now(), BOOT, lastAlive(record), coreDaemon.running(), connected);
+    }
+
+    Bitmaps bitmaps(Call call) throws HostException {
+        return new Bitmaps(core.bitmaps(call));
+    }
+
+    /** Carries out a decision that does not begin a link. */
+    void execute(Decision decision, Call call) throws HostException {
+        new DecisionExecutor(mirror, this, decision, Mirror.OtherSide.EQUAL, call).run();
     }
 
     /** Stores the record durably. Call this before making the change that it describes. */
@@ -260,10 +283,10 @@ final class QemuVolume {
             alive(Instant.now().minus(silence.get()));
         }
         if (now.role() == Role.SECONDARY) {
-            examineSecondary(now, hears(silence), call);
+            execute(SecondaryRules.observe(facts(), hears(silence), linked), call);
         } else if (now.role() == Role.PRIMARY && coreDaemon.running()) {
             boolean blocked = handleStall(now, call);
-            examinePrimary(now, silence.isPresent() && !blocked, call);
+            examinePrimary(silence.isPresent() && !blocked, call);
             waitsForReplica =
                     needRecord().sync() != Sync.SOLO && (!hears(silence) || stalls.isWaiting() || vote.isLost());
         } else if (now.role() == Role.PRIMARY) {
@@ -330,78 +353,30 @@ final class QemuVolume {
         return false;
     }
 
-    private void examineSecondary(MirrorRecord now, boolean connected, Call call) throws HostException {
-        boolean block = now.volume().onLinkLoss() == Volume.LinkLoss.BLOCK;
-        if (connected && now.sync() == Sync.LOST && block && !now.session().isEmpty()) {
-            // The primary has reconnected. With the policy BLOCK, it acknowledged no write while the link was down.
-            save(now.in(Sync.REPLICATING, Instant.now()));
-        } else if (!connected && now.sync() == Sync.REPLICATING && !mayStillCome(now)) {
-            save(now.was(Role.SECONDARY, Sync.LOST, lastAlive(now), now.boot()));
-            if (!block) {
-                // Close the export, so that no delayed write can arrive through it.
-                Secondary.stopExport(this, call);
-            }
-        }
-    }
-
-    private boolean mayStillCome(MirrorRecord now) {
-        return !linked
-                && coreDaemon.running()
-                && now.ofThisBoot()
-                && Instant.now().isBefore(now.since().plus(FIRST_LINK));
-    }
-
-    private void examinePrimary(MirrorRecord now, boolean connected, Call call) throws HostException {
+    private void examinePrimary(boolean up, Call call) throws HostException {
         if (resyncing()) {
-            if (connected) {
+            if (up) {
                 return;
             }
             // Stop the resync, which could otherwise wait days for the link to return.
             stopResync(call);
         }
-        MirrorJobs.Mirroring job = jobs.mirror(call);
-        boolean mirrors = now.sync() == Sync.REPLICATING || now.sync() == Sync.BLOCKED;
-        boolean block = now.volume().onLinkLoss() == Volume.LinkLoss.BLOCK;
-        if (mirrors) {
+        Job job = jobs.mirror(call);
+        CopyFacts facts = facts();
+        if (facts.mirrors()) {
             retries.reset();
-        }
-        if (now.sync() == Sync.SYNCING) {
+        } else if (facts.record().sync() == Sync.SYNCING) {
             jobs.pace(job, call);
         }
-        // Check the connection too, because the job notices a lost link only on its next write, and then waits for a
-        // reconnect.
-        boolean ended = job == MirrorJobs.Mirroring.NONE
-                || (!connected && !block)
-                || (job == MirrorJobs.Mirroring.READY && now.sync() == Sync.SYNCING && hasUncopiedBlocks(now, call));
-        if (mirrors && !block && job != MirrorJobs.Mirroring.NONE && vote.isHeld()) {
-            vote.onLink(!connected || isUnanswered());
-            return;
-        }
-        if (!mirrors && now.sync() != Sync.SYNCING && !connected && job != MirrorJobs.Mirroring.NONE) {
-            // End the job left by an agent that was stopped just after it saved the record.
-            endLink(call);
-        }
-        if (hold.lasts(ended && mirrors && job != MirrorJobs.Mirroring.NONE, System.nanoTime())) {
-            return;
-        }
-        if (ended && (mirrors || now.sync() == Sync.SYNCING)) {
-            // If the other volumes' links cannot be blocked, hold writes for as long as QEMU allows. A failover can
-            // then tell from the loss times that the replicas are not consistent with each other.
-            boolean waits = Instant.now().isBefore(lastAlive(now).plus(Timings.WRITE_HOLD));
-            if (mirrors && !goesAlone() && job != MirrorJobs.Mirroring.NONE && waits) {
-                return;
-            }
-            if (!mirrors && connected) {
-                retries.onFailure(System.nanoTime());
-            }
-            // Record SOLO before ending the link, because the replica will lack the next acknowledged write.
-            save(now.in(Sync.SOLO, mirrors ? lastAlive(now) : now.since()));
-            endLink(call);
-        } else if (job == MirrorJobs.Mirroring.READY && block && !connected) {
-            save(now.in(Sync.BLOCKED, lastAlive(now)));
-        } else if (job == MirrorJobs.Mirroring.READY && (mirrors || now.sync() == Sync.SYNCING)) {
-            save(now.in(Sync.REPLICATING, Instant.now()));
-        }
+        boolean voted = vote.isHeld();
+        boolean timed = hold.lasts(!voted && PrimaryRules.holdsWrites(facts, up, job), System.nanoTime());
+        PrimaryRules.LinkFacts seen = new PrimaryRules.LinkFacts(
+                up,
+                voted && up && facts.mirrors() && isUnanswered(),
+                job,
+                voted ? PrimaryRules.Hold.VOTE : timed ? PrimaryRules.Hold.TIMED : PrimaryRules.Hold.NONE,
+                PrimaryRules.needsBitmaps(facts, job) ? bitmaps(call) : Bitmaps.UNKNOWN);
+        execute(PrimaryRules.observe(facts, seen), call);
     }
 
     /**
@@ -456,12 +431,6 @@ final class QemuVolume {
         }
     }
 
-    /** Whether another session's bitmap still has uncopied blocks, as after a resync whose agent died. */
-    private boolean hasUncopiedBlocks(MirrorRecord now, Call call) throws HostException {
-        return core.bitmaps(call).entrySet().stream()
-                .anyMatch(bitmap -> bitmap.getValue() > 0 && !bitmap.getKey().equals(bitmap(now.session())));
-    }
-
     /** How long the mirror's connection has been silent; empty if there is none. Also sets its TCP timeout. */
     private Optional<Duration> silence() throws HostException {
         link = null;
@@ -504,19 +473,9 @@ final class QemuVolume {
         return file.lastAlive(now);
     }
 
-    /**
-     * The record of a primary whose daemons have exited. It can have writes that its replica lacks only if it was
-     * standalone or resyncing.
-     */
-    MirrorRecord ended(MirrorRecord primary) {
-        boolean alone = primary.sync() == Sync.SOLO || primary.sync() == Sync.SYNCING;
-        return alone
-                ? primary.was(Role.IDLE, Sync.SOLO, primary.since(), primary.boot())
-                : primary.was(Role.IDLE, Sync.LOST, lastAlive(primary), primary.boot());
-    }
-
-    void resync(@Nullable Resync next) {
+    void startResync(Resync next) {
         resync = next;
+        next.start();
     }
 
     /** Ends a resync that is under way; the secondary stays inconsistent. */
@@ -568,7 +527,7 @@ final class QemuVolume {
     /** The number of bytes that the replica may lack; 0 if unknown. */
     long behind(Call call) throws HostException {
         Map<String, Long> bitmaps = core.bitmaps(call);
-        Long orderly = bitmaps.get(ORDERLY);
+        Long orderly = bitmaps.get(Bitmaps.ORDERLY);
         return orderly != null
                 ? orderly
                 : bitmaps.values().stream().mapToLong(Long::longValue).max().orElse(0);
@@ -599,11 +558,6 @@ final class QemuVolume {
             }
             Files.delete(folder);
         }
-    }
-
-    /** The name of the bitmap that tracks writes since {@code session} began. */
-    static String bitmap(String session) {
-        return "since-" + session;
     }
 
     /** Disconnects from the daemons, which keep running. */

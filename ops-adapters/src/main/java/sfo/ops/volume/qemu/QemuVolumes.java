@@ -16,7 +16,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.exec.Exec;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.state.RecordFile;
 
@@ -28,7 +27,7 @@ final class QemuVolumes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(QemuVolumes.class);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
 
-    private final Exec exec;
+    private final QemuMirror mirror;
     private final Path data;
     private final Path run;
     private final StorageNetwork network;
@@ -46,12 +45,12 @@ final class QemuVolumes implements AutoCloseable {
      * @param run the directory for sockets and pid files
      * @param tick the interval between probes
      */
-    QemuVolumes(Exec exec, Path data, Path run, StorageNetwork network, Duration tick) {
-        this.exec = exec;
+    QemuVolumes(QemuMirror mirror, Path data, Path run, StorageNetwork network, Duration tick) {
+        this.mirror = mirror;
         this.data = data.resolve("mirror");
         this.run = run.resolve("mirror");
         this.network = network;
-        this.instant = new GroupConsistency(this, exec);
+        this.instant = new GroupConsistency(this, mirror.exec());
         this.watcher = new ScheduledThreadPoolExecutor(1, work -> {
             Thread thread = new Thread(work, "mirror-watch");
             thread.setDaemon(true);
@@ -78,7 +77,7 @@ final class QemuVolumes implements AutoCloseable {
     QemuVolume of(String group, String volume) {
         return sides.computeIfAbsent(group + "/" + volume, key -> {
             Path folder = run.resolve(group + "." + volume);
-            return new QemuVolume(exec, network, group, volume, data.resolve(group), folder, this);
+            return new QemuVolume(mirror, network, group, volume, data.resolve(group), folder, this);
         });
     }
 

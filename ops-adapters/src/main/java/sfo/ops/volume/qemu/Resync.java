@@ -1,7 +1,6 @@
 package sfo.ops.volume.qemu;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -10,9 +9,10 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.qemu.rules.Bitmaps;
+import sfo.ops.volume.qemu.rules.Job;
+import sfo.ops.volume.qemu.rules.ResyncRules;
 import sfo.ops.volume.state.MirrorRecord;
-import sfo.protocol.model.MirrorState.Role;
-import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ResyncProgress;
 
 /**
@@ -22,8 +22,6 @@ import sfo.protocol.model.ResyncProgress;
  */
 final class Resync {
     private static final Logger LOG = LoggerFactory.getLogger(Resync.class);
-    /** The bitmap of what is still to be copied. Each round clears it, so it is of no use after a failure. */
-    static final String DIFFERENT = "different";
 
     /**
      * A practically infinite time limit, because large disks take weeks to resync. A stalled link still ends the
@@ -51,7 +49,7 @@ final class Resync {
     /**
      * @param begun the record at the start of the resync
      * @param differences present if the differing ranges must first be found by a comparison, and added to
-     *     {@link #DIFFERENT}
+     *     {@link Bitmaps#DIFFERENT}
      */
     Resync(Exec exec, QemuVolume side, MirrorRecord begun, Optional<Differences> differences) {
         this.exec = exec;
@@ -105,27 +103,9 @@ final class Resync {
         Call call = Call.within(LIMIT);
         try {
             boolean equal = copy(call);
-            locked(() -> {
-                if (equal) {
-                    dropOlderBitmaps(call);
-                    side.save(side.needRecord().as(Role.PRIMARY, Sync.REPLICATING, Instant.now()));
-                } else {
-                    side.jobs.endJobs(call);
-                    // The full copy below makes the older bitmaps unnecessary.
-                    dropOlderBitmaps(call);
-                    side.jobs.startMirror(true, begun.volume().mode(), call);
-                }
-            });
+            locked(() -> side.execute(ResyncRules.finish(side.facts(), equal, side.bitmaps(call)), call));
         } catch (HostException e) {
             fail(e);
-        }
-    }
-
-    private void dropOlderBitmaps(Call call) throws HostException {
-        for (String bitmap : side.core.bitmaps(call).keySet()) {
-            if (!bitmap.equals(QemuVolume.bitmap(begun.session()))) {
-                side.core.dropBitmap(bitmap, call);
-            }
         }
     }
 
@@ -147,11 +127,11 @@ final class Resync {
                 side.jobs.endJobs(call);
                 copyDirty(false, call);
                 side.jobs.startMirror(false, begun.volume().mode(), call);
-                while (side.jobs.mirror(call) == MirrorJobs.Mirroring.COPYING && !stopped) {
+                while (side.jobs.mirror(call) == Job.COPYING && !stopped) {
                     call.check("starting the mirror of " + side.name);
                     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
                 }
-                if (side.jobs.mirror(call) != MirrorJobs.Mirroring.READY) {
+                if (side.jobs.mirror(call) != Job.READY) {
                     throw new HostException("the mirror failed immediately after starting");
                 }
                 if (left(call) == 0) {
@@ -169,7 +149,7 @@ final class Resync {
     private void copyDirty(boolean limited, Call call) throws HostException {
         ResyncProgress before = progress;
         long done = before.doneBytes();
-        side.core.beginRound(DIFFERENT, call);
+        side.core.beginRound(Bitmaps.DIFFERENT, call);
         side.jobs.copyRound(
                 limited,
                 round -> progress = ResyncProgress.copying(
@@ -189,7 +169,7 @@ final class Resync {
                     (end, differ) -> {
                         progress = ResyncProgress.comparing(end, all);
                         if (!differ.isEmpty()) {
-                            side.core.mark(DIFFERENT, differ, all, side.front.socket(), exec, call);
+                            side.core.mark(Bitmaps.DIFFERENT, differ, all, side.front.socket(), exec, call);
                         }
                         found[0] += differ.stream()
                                 .mapToLong(Differences.Range::bytes)
@@ -226,7 +206,7 @@ final class Resync {
 
     /** The bytes left to copy; never 0 if the bitmap is missing. */
     private long left(Call call) throws HostException {
-        return side.core.bitmaps(call).getOrDefault(DIFFERENT, 1L);
+        return side.core.bitmaps(call).getOrDefault(Bitmaps.DIFFERENT, 1L);
     }
 
     private void fail(HostException why) {
@@ -235,13 +215,7 @@ final class Resync {
         try {
             locked(() -> {
                 side.detail(String.valueOf(why.getMessage()));
-                side.retries.onFailure(System.nanoTime());
-                side.save(side.needRecord().in(Sync.SOLO, begun.since()));
-                side.jobs.endJobs(call);
-                side.core.dropRemote(call);
-                // Drop only the failed session's bitmap. The bitmap of the replica's base session stays, so the next
-                // attempt sends only the changes since that session, or compares again.
-                side.core.dropBitmap(QemuVolume.bitmap(begun.session()), call);
+                side.execute(ResyncRules.fail(side.facts()), call);
             });
         } catch (HostException e) {
             LOG.warn("Cannot clean up after the failed resync of {}/{}: {}", side.group, side.name, e.getMessage());

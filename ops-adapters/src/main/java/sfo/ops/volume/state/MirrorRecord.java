@@ -1,6 +1,5 @@
 package sfo.ops.volume.state;
 
-import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -129,14 +128,6 @@ public record MirrorRecord(
     public MirrorRecord after(Optional<Prior> newPrior) {
         return new MirrorRecord(
                 version, group, volume, role, claim, seen, sync, since, session, base, target, newPrior, boot);
-    }
-
-    /**
-     * Whether the disk has every acknowledged write. An asynchronous replica may have lost cached writes in a reboot.
-     */
-    @JsonIgnore
-    public boolean isCertain() {
-        return volume.mode() == Volume.Mode.SYNCHRONOUS || ofThisBoot();
     }
 
     public boolean ofThisBoot() {

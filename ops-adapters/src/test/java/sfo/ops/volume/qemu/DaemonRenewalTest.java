@@ -13,6 +13,7 @@ import sfo.ops.Sandbox;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
+import sfo.ops.volume.state.Evidence;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
@@ -48,7 +49,7 @@ class DaemonRenewalTest extends Sandbox {
         pair.b.promote(volume, claim(2, "b"));
 
         assertThat(pair.b.side().coreDaemon.pid().orElseThrow() != daemon).isEqualTo(updated);
-        assertThat(pair.b.side().protection.needsComparison()).isFalse();
+        assertThat(pair.b.side().protection.isUnchanged()).isEqualTo(Evidence.YES);
         if (planned) {
             pair.b.connect(
                     volume,

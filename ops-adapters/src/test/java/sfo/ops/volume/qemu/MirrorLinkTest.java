@@ -32,6 +32,8 @@ import sfo.ops.volume.Mirror;
 import sfo.ops.volume.RecordWriter;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.qemu.rules.Bitmaps;
+import sfo.ops.volume.qemu.rules.ExportName;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -113,9 +115,9 @@ class MirrorLinkTest extends Sandbox {
         assertThat(pair.a.state(volume).earlier()).isFalse();
 
         Target target = pair.b.openTarget(volume, FIRST, false);
-        assertThat(Secondary.base(target))
+        assertThat(ExportName.base(target))
                 .as("a rescue system may have changed the disk")
-                .contains(Secondary.SOME);
+                .contains(ExportName.UNKNOWN_BASE);
         assertThat(pair.b.state(volume).earlier())
                 .as("until its primary is back, it is what it was")
                 .isTrue();
@@ -169,9 +171,9 @@ class MirrorLinkTest extends Sandbox {
                         pair.a.mirror.with(GROUP, "v1", side -> {
                             side.core.connectRemote(target, 0, call());
                             pair.b.mirror.targetBegins(GROUP, volume, FIRST, target, call());
-                            side.core.addBitmap(QemuVolume.bitmap(Secondary.session(target)), call());
+                            side.core.addBitmap(Bitmaps.since(ExportName.session(target)), call());
                             side.save(side.needRecord()
-                                    .linked(Secondary.session(target), "", Optional.of(target))
+                                    .linked(ExportName.session(target), "", Optional.of(target))
                                     .as(Role.PRIMARY, Sync.SYNCING, Instant.now()));
                             side.jobs.startMirror(false, volume.mode(), call());
                         }));
@@ -275,8 +277,8 @@ class MirrorLinkTest extends Sandbox {
         Target first = pair.b.openTarget(volume, FIRST, false);
         Target again = pair.b.openTarget(volume, FIRST, false);
         assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.LOST);
-        assertThat(Secondary.base(again)).as("what a copy would start from").isEqualTo(Secondary.base(first));
-        assertThat(Secondary.base(again)).isPresent();
+        assertThat(ExportName.base(again)).as("what a copy would start from").isEqualTo(ExportName.base(first));
+        assertThat(ExportName.base(again)).isPresent();
         assertThatThrownBy(
                         () -> pair.b.asReplica(volume, FIRST, again, () -> {}).begins())
                 .hasMessageContaining("without a connection from its primary");

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.volume.SplitBrainCopy;
+import sfo.ops.volume.qemu.rules.ExportName;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
@@ -57,14 +58,14 @@ class RestoredCopyTest extends Sandbox {
         pair.a.unmount(volume, FIRST);
         endLink();
         Target delta = pair.b.openTarget(volume, FIRST, false);
-        assertThat(Secondary.base(delta)).contains(pair.a.state(volume).link());
+        assertThat(ExportName.base(delta)).contains(pair.a.state(volume).link());
 
         distrust(false);
         assertThat(pair.b.state(volume).sync()).isEqualTo(Sync.OUTDATED);
         assertThatThrownBy(() -> connect(delta)).isInstanceOf(HostException.class);
 
         Target target = pair.b.openTarget(volume, FIRST, false);
-        assertThat(Secondary.base(target)).contains(Secondary.SOME);
+        assertThat(ExportName.base(target)).contains(ExportName.UNKNOWN_BASE);
         distrust(false);
         connect(target);
         pair.a.await(volume, Sync.REPLICATING);

@@ -34,8 +34,9 @@ public final class WriteHold {
         }
     }
 
+    /** Also true if that cannot be determined. */
     public boolean isSet() {
-        return Files.exists(marker);
+        return !Files.notExists(marker);
     }
 
     /**

@@ -1,0 +1,69 @@
+package sfo.ops.volume.qemu.rules;
+
+/**
+ * One action on a volume's daemons or disk. Commands take the volume and the target from the record of their
+ * {@link Decision}.
+ *
+ * @param name the bitmap or export, for the kinds that need one
+ */
+public record Command(Kind kind, String name) {
+    public enum Kind {
+        /** Fails until the copy is complete, so that the request has to be repeated. */
+        SAVE_SPLIT_BRAIN_COPY,
+        /** Opens the named export for a primary, and starts the daemon if necessary. */
+        OPEN_EXPORT,
+        CLOSE_EXPORT,
+        /** Forgets changes that bypassed the mirror, because the resync covers the whole disk. */
+        FORGET_OUTSIDE_CHANGES,
+
+        /** Removes a device that is left from an earlier period as primary. */
+        FORGET_FRONT_END,
+        /** Stops the unused daemon if QEMU has been updated, so that its next start runs the new version. */
+        STOP_OUTDATED_DAEMON,
+        /** Starts the daemon with the named bitmap, unless the disk may have been changed while no daemon ran. */
+        RESUME_TRACKING,
+        SERVE,
+
+        /** Blocks the links of the group's other volumes, if possible. */
+        CUT_OTHER_LINKS,
+        /** The same, but the decision is abandoned if they cannot be blocked. */
+        CUT_OTHER_LINKS_OR_WAIT,
+        /** Connects to the target. The new link holds writes if the policy or the replica vote requires that. */
+        CONNECT,
+        /** Asks the replica to record that it is inconsistent. Disconnects and fails if it refuses. */
+        ASK_REPLICA,
+        /** Ends the mirror job after it has delivered every write.  */
+        DRAIN_MIRROR,
+        CANCEL_JOBS,
+        /** Cancels the jobs and closes the connection. Writes that were waiting for the replica are acknowledged. */
+        END_LINK,
+        /** Tells the agent that writes are held until a majority has recorded the loss of the replica. */
+        REPORT_LINK_DOWN,
+        REPORT_LINK_UP,
+        RELEASE_VOTE_HOLD,
+
+        ADD_BITMAP,
+        DROP_BITMAP,
+        /** Adds {@link Bitmaps#DIFFERENT} as a copy of the named bitmap. */
+        COPY_BITMAP,
+        /** Starts a mirror job that sends only new writes. */
+        START_MIRROR,
+        /** Starts a mirror job that also copies the whole volume. */
+        START_FULL_COPY,
+        /** Starts a resync that copies {@link Bitmaps#DIFFERENT}, and then starts the mirror job. */
+        START_DELTA,
+        /** The same, after a comparison has added the differing ranges to that bitmap. */
+        START_COMPARISON,
+        STOP_RESYNC,
+        /** Counts a failed resync, so that repeated failures delay the next attempt. */
+        COUNT_FAILURE;
+
+        public Command command() {
+            return new Command(this, "");
+        }
+
+        public Command of(String name) {
+            return new Command(this, name);
+        }
+    }
+}
