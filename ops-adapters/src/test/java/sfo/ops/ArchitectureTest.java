@@ -24,7 +24,7 @@ import sfo.ops.volume.state.MirrorRecord;
 /** The dependency rules of the adapters. */
 @AnalyzeClasses(packages = "sfo.ops", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
-    private static final String STORAGE_RULES = "sfo.ops.volume.qemu.rules";
+    private static final String STORAGE_RULES = "sfo.ops.volume.*.rules";
 
     @ArchTest
     static final ArchRule adaptersKnowWhatTravelsAndTheSettings = noClasses()
