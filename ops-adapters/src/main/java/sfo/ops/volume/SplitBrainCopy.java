@@ -287,6 +287,13 @@ public final class SplitBrainCopy {
         try (FileChannel made = FileChannel.open(unfinished(), StandardOpenOption.WRITE)) {
             made.force(true);
         }
+        // A volume can diverge twice under one claim, and the earlier copy may have writes that this one lacks.
+        for (int number = 1; Files.exists(file); number++) {
+            Path earlier = folder.resolve(file.getFileName() + "." + number);
+            if (!Files.exists(earlier)) {
+                Files.move(file, earlier, StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
         Files.move(unfinished(), file, StandardCopyOption.ATOMIC_MOVE);
         Durable.sync(folder);
     }

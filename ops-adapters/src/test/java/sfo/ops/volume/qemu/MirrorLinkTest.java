@@ -554,6 +554,16 @@ class MirrorLinkTest extends Sandbox {
         assertThat(pair.a.state(volume).detail()).doesNotContain("kept", "split-brain copy");
     }
 
+    @Test
+    void aSplitBrainCopyNeverReplacesAnEarlierOne() throws Exception {
+        partWays();
+        Path kept = Files.writeString(pair.image("a").resolveSibling("v1.kept-" + FIRST.tag()), "earlier");
+
+        mirrorAfterTheSplitBrainCopy();
+        assertThat(pair.a.state(volume).otherCopies().splitBrain()).containsExactly(kept.toString(), kept + ".1");
+        assertThat(Path.of(kept + ".1")).hasContent("earlier");
+    }
+
     /**
      * Mirrors from b to a. The replica refuses while it saves its split-brain copy in the background, so this method
      * waits and retries, as the agent does.
