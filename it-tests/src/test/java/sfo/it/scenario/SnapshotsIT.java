@@ -14,6 +14,7 @@ import sfo.agent.lab.HostDump;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.Shell;
 import sfo.it.cluster.client.StockClients;
 import sfo.it.cluster.host.HostStorage;
 import sfo.it.harness.Reply;
@@ -93,6 +94,32 @@ class SnapshotsIT extends Scenario {
         assertThat(a.sh("cat " + POOL + "/tank.kept-1-a-*/late")).isEqualTo("late\n");
         assertHasOnlyTheReplica(b);
         assertThat(HostDump.differences(before, b.dump())).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aRestoredPoolIsNotServedInPlaceOfTheNewerReplica(Pool pool) {
+        serveFrom(pool);
+        Path disk = a.home().resolve("pool.img");
+        a.cutPower();
+        Shell.LOCAL.output("cp", "--sparse=always", disk.toString(), disk + ".backup");
+        boot(a);
+        a.start();
+        cluster.awaitMirrors(a, b);
+        a.sh("echo late >" + TANK + "/late");
+        awaitSnapshot();
+
+        a.cutPower();
+        Shell.LOCAL.output("mv", disk + ".backup", disk.toString());
+        boot(a);
+        a.start();
+        b.sfo.awaitReason("DATA-OUTDATED");
+        a.sfo.refused("DATA-OUTDATED", "resume demo");
+        a.cutPower();
+        b.sfo.whenReady("failover demo --accept-loss");
+        restartHome();
+        cluster.failBack(b);
+        assertThat(a.sh("cat " + TANK + "/late")).isEqualTo("late\n");
     }
 
     @ParameterizedTest

@@ -15,6 +15,7 @@ import sfo.ops.api.HealthProbes;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.network.LinkProbes;
+import sfo.ops.volume.CountedProgress;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.ops.volume.fs.FileSystemCheck;
@@ -45,6 +46,7 @@ public final class HostHealth implements HealthProbes {
             BiFunction<String, Volume, VolumeHealth> backEnds,
             BiFunction<String, Volume, Path> disks,
             Backings backings,
+            CountedProgress snapshots,
             BiFunction<String, String, Path> mountPoints,
             Offline offline) {}
 
@@ -84,13 +86,24 @@ public final class HostHealth implements HealthProbes {
         Map<String, VolumeProgress> found = new LinkedHashMap<>();
         Optional.ofNullable(groups.get(group))
                 .filter(watched -> watched.term.equals(Optional.of(term)))
-                .ifPresent(watched -> watched.volumes.forEach(
-                        (name, volume) -> volume.probe().progress().ifPresent(it -> found.put(name, it))));
+                .ifPresent(watched -> watched.group
+                        .volumes()
+                        .forEach(volume -> progress(watched, volume).ifPresent(it -> found.put(volume.name(), it))));
         return found;
+    }
+
+    private Optional<VolumeProgress> progress(Watched watched, Volume volume) {
+        return volume.bySnapshots()
+                ? parts.snapshots.replicated(watched.group.name(), volume.name())
+                : Optional.ofNullable(watched.volumes.get(volume.name()))
+                        .flatMap(watch -> watch.probe().progress());
     }
 
     @Override
     public VolumeProgress readProgress(String group, Volume volume, long offset, Call call) throws HostException {
+        if (volume.bySnapshots()) {
+            return parts.snapshots.readProgress(group, volume, call);
+        }
         return new DiskProgress(volume.fileSystem(), parts.backings.of(group, volume, call))
                 .read(parts.exec, offset, call);
     }

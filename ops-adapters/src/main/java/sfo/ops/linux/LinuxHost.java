@@ -205,6 +205,7 @@ public final class LinuxHost implements Host, AutoCloseable {
                 mirror::health,
                 mirror::disk,
                 mirror::backing,
+                snapshots,
                 this::mountPoint,
                 offline::withheld));
         RunningRestores siteRestores = new RunningRestores(exec, settings.run().resolve("site-restores"));

@@ -33,7 +33,7 @@ final class SnapshotLink implements AutoCloseable {
     private static final String REFUSED = "!";
 
     /**
-     * Prefixes the name of the last common snapshot. Tells the replica to delete all later snapshots and then reply.
+     * Prefixes the name of the last common snapshot, which is empty if there is none. Tells the replica to give up all later snapshots and then reply.
      */
     static final String BACK_TO = "<";
 

@@ -24,6 +24,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.CountedProgress;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.MirroredAdapter;
 import sfo.ops.volume.StorageNetwork;
@@ -41,6 +42,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.VolumeProgress;
 import sfo.protocol.plan.Resource;
 
 /**
@@ -48,7 +50,7 @@ import sfo.protocol.plan.Resource;
  * snapshots. A replica is always consistent and always slightly behind. Only a switchover, which sends a final
  * snapshot, leaves both copies identical.
  */
-public final class SnapshotMirror implements Mirror, AutoCloseable {
+public final class SnapshotMirror implements Mirror, CountedProgress, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotMirror.class);
     /** How long a replica waits for an overdue snapshot. */
     private static final Duration LATE = Duration.ofSeconds(10);
@@ -356,21 +358,71 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
                                     here.last(call).isPresent() ? Sync.LOST : Sync.NEW,
                                     record.sync() == Sync.REPLICATING ? side.file.lastAlive(record) : record.since(),
                                     record.boot()));
-            side.receiver = new SnapshotReceiver(target, here, keys, (by, when) -> arrived(side, by, when));
+            side.receiver = new SnapshotReceiver(target, here, keys, new Arrivals(side, here));
             return target;
         }
     }
 
-    private void arrived(SnapshotReplica side, SnapshotReceiver by, Instant when) throws HostException {
-        MirrorRecord record;
-        synchronized (side) {
-            record = side.file.need();
+    /** Stores a receiver's results, on the receiver's thread. */
+    private final class Arrivals implements SnapshotReceiver.Arrival {
+        private final SnapshotReplica side;
+        private final SnapshotStore store;
+
+        Arrivals(SnapshotReplica side, SnapshotStore store) {
+            this.side = side;
+            this.store = store;
+        }
+
+        @Override
+        public void upTo(SnapshotReceiver by, Instant when) throws HostException {
+            synchronized (side) {
+                requireOpen(by);
+                side.equal(Role.SECONDARY, when);
+            }
+            tell(side.file.group + "/" + side.file.volume);
+        }
+
+        @Override
+        public void backTo(SnapshotReceiver by, Optional<String> common, Call call) throws HostException {
+            synchronized (side) {
+                requireOpen(by);
+                MirrorRecord record = side.file.need();
+                if (common.isEmpty()) {
+                    side.file.save(record.as(Role.SECONDARY, Sync.NEW, record.since()));
+                }
+                store.backTo(common, record.claim().tag(), call);
+            }
+        }
+
+        private void requireOpen(SnapshotReceiver by) throws HostException {
             if (side.receiver != by) {
                 throw new HostException("the export " + by.target.export() + " is closed");
             }
-            side.equal(Role.SECONDARY, when);
         }
-        tell(record.group() + "/" + record.volume().name());
+    }
+
+    /** An older replica needs no record, because each transfer starts from the last snapshot that both sides have. */
+    @Override
+    public void distrustReplica(String group, Volume volume, boolean ahead, Call call) throws HostException {
+        if (ahead) {
+            SnapshotReplica side = side(group, volume.name());
+            stopReceiving(side);
+            synchronized (side) {
+                MirrorRecord record = side.file.need();
+                side.file.save(record.linked("", "", Optional.empty()).as(Role.IDLE, Sync.SOLO, record.since()));
+            }
+        }
+    }
+
+    @Override
+    public Optional<VolumeProgress> replicated(String group, String volume) {
+        return side(group, volume).progress;
+    }
+
+    @Override
+    public VolumeProgress readProgress(String group, Volume volume, Call call) throws HostException {
+        checkRecoverable(group, volume, call);
+        return of(group, volume).progress(call);
     }
 
     /** Aborts any transfer in progress. */
@@ -454,12 +506,13 @@ public final class SnapshotMirror implements Mirror, AutoCloseable {
         }
 
         /** The replica has all writes up to {@code when}. */
-        void delivered(SnapshotSender by, Instant when) throws HostException {
+        void delivered(SnapshotSender by, Instant when, VolumeProgress progress) throws HostException {
             synchronized (side) {
                 if (side.sender != by) {
                     return;
                 }
                 side.equal(Role.PRIMARY, when);
+                side.progress = Optional.of(progress);
             }
             tell(name);
         }

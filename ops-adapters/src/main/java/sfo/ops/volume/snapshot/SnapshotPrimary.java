@@ -83,6 +83,7 @@ final class SnapshotPrimary implements Adapter<PrimaryVolume> {
                 make(volume, record, call);
                 next = promoted(side, record, next);
             }
+            side.progress = Optional.of(volume.progress(call));
             side.file.save(next);
         }
     }

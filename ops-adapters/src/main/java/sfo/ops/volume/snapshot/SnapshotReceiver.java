@@ -6,6 +6,7 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -27,10 +28,12 @@ final class SnapshotReceiver implements AutoCloseable {
     /** How long to wait for the thread after its sockets are closed. */
     private static final Duration ENDS = Duration.ofSeconds(10);
 
-    /** Called when the replica has all writes up to {@code when}, before the primary gets the acknowledgement. */
-    @FunctionalInterface
     interface Arrival {
+        /** Called when the replica has all writes up to {@code when}, before the primary gets the acknowledgement. */
         void upTo(SnapshotReceiver by, Instant when) throws HostException;
+
+        /** Called when the primary lacks the replica's snapshots after {@code common}. */
+        void backTo(SnapshotReceiver by, Optional<String> common, Call call) throws HostException;
     }
 
     final Target target;
@@ -105,7 +108,7 @@ final class SnapshotReceiver implements AutoCloseable {
             }
             if (name.startsWith(SnapshotLink.BACK_TO)) {
                 String common = name.substring(SnapshotLink.BACK_TO.length());
-                volume.backTo(common, call());
+                arrival.backTo(this, Optional.of(common).filter(it -> !it.isEmpty()), call());
                 from.say(common);
                 name = from.hear();
             }

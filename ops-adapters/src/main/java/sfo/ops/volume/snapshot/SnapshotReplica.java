@@ -14,6 +14,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.OtherCopies;
+import sfo.protocol.model.VolumeProgress;
 
 /**
  * One snapshot-replicated volume on this appliance: its record and its sender or receiver. On both the primary and the
@@ -30,6 +31,9 @@ final class SnapshotReplica {
     SnapshotReceiver receiver;
     /** Why the last snapshot did not arrive. */
     String trouble = "";
+
+    /** On a primary: its last complete snapshot. May be read without the monitor. */
+    volatile Optional<VolumeProgress> progress = Optional.empty();
 
     SnapshotReplica(RecordFile file) {
         this.file = file;

@@ -173,13 +173,18 @@ final class SnapshotSender {
         }
         Optional<String> common =
                 volume.snapshots(call()).stream().filter(there::contains).reduce((earlier, later) -> later);
-        if (common.isPresent() && !there.get(there.size() - 1).equals(common.get())) {
-            to.say(SnapshotLink.BACK_TO + common.get());
-            need(to, common.get());
+        Optional<String> newest = there.stream()
+                .filter(name -> !name.startsWith(SnapshotLink.TOKEN))
+                .reduce((earlier, later) -> later);
+        if (!newest.equals(common)) {
+            to.say(SnapshotLink.BACK_TO + common.orElse(""));
+            need(to, common.orElse(""));
         }
         Instant when = RecordStamps.now();
         Optional<String> base = common.filter(name -> heard.contains(VersionTransfer.SUPPORTED));
+        String delivered;
         if (common.isPresent() && volume.isAsIn(common.get(), call())) {
+            delivered = common.get();
             if (base.isPresent()) {
                 versions.send(to, base.get(), Optional.empty(), this::currentLimit, this::call);
             }
@@ -187,6 +192,7 @@ final class SnapshotSender {
         } else {
             volume.removeUnfinished(call());
             String name = volume.take(there, call());
+            delivered = name;
             Optional<String> version = base.isPresent()
                     ? versions.send(to, base.get(), Optional.of(name), this::currentLimit, this::call)
                     : Optional.empty();
@@ -196,7 +202,7 @@ final class SnapshotSender {
             deliver(to, "", new SnapshotStore.Rest(name, when, changes));
         }
         versions.completed();
-        listener.delivered(this, when);
+        listener.delivered(this, when, SnapshotStore.progress(delivered));
         volume.removeOld(call());
         return true;
     }

@@ -18,6 +18,7 @@ import sfo.ops.exec.Streaming;
 import sfo.ops.volume.fs.SubvolumeTree;
 import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.VolumeProgress;
 
 /**
  * The local storage of a volume that is replicated by snapshots. It is writable only while this appliance is, or last
@@ -201,11 +202,10 @@ abstract class SnapshotStore {
      * @param there the peer's snapshots
      */
     String take(Collection<String> there, Call call) throws HostException {
-        long highest = 0;
-        for (String each : Stream.concat(there.stream(), names(call).stream()).toList()) {
-            Matcher number = NAME.matcher(each);
-            highest = number.matches() ? Math.max(highest, Long.parseLong(number.group(1))) : highest;
-        }
+        long highest = Stream.concat(there.stream(), names(call).stream())
+                .mapToLong(SnapshotStore::number)
+                .max()
+                .orElse(0);
         String name = String.format(Locale.ROOT, "%08d-%s", highest + 1, RecordStamps.newSession());
         snapshot(unfinished(name), call);
         return name;
@@ -239,20 +239,40 @@ abstract class SnapshotStore {
     }
 
     /**
-     * On a replica: deletes all snapshots later than {@code name}, because the primary does not have them. The primary
-     * then sends its own changes.
+     * On a replica: gives up the snapshots that the primary does not have, and saves their data as a split-brain copy. The
+     * primary then sends its own changes.
+     *
+     * @param common the last snapshot that both have; empty if there is none
+     * @param as the suffix for the split-brain copy's name
      */
-    void backTo(String name, Call call) throws HostException {
+    final void backTo(Optional<String> common, String as, Call call) throws HostException {
         List<String> all = snapshots(call);
-        if (!all.contains(name)) {
-            throw new HostException(
-                    "cannot roll back to snapshot " + name + ": it does not exist on this appliance, which has " + all);
+        if (!common.stream().allMatch(all::contains)) {
+            throw new HostException("cannot roll back to snapshot " + common.get()
+                    + ": it does not exist on this appliance, which has " + all);
         }
-        List<String> later = all.subList(all.indexOf(name) + 1, all.size());
-        LOG.warn("Rolling {} back to snapshot {}: the primary does not have {}", path(), name, later);
-        for (String each : later) {
-            delete(each, call);
+        List<String> later = all.subList(common.map(all::indexOf).orElse(-1) + 1, all.size());
+        if (!later.isEmpty()) {
+            LOG.warn("Saving {} as a split-brain copy: the primary does not have the snapshots {}", path(), later);
+            giveUp(later, common, as, call);
         }
+    }
+
+    /** Carries out {@link #backTo}. If the call is interrupted, no data is lost. */
+    abstract void giveUp(List<String> later, Optional<String> common, String as, Call call) throws HostException;
+
+    /** The number of the last complete snapshot. */
+    final VolumeProgress progress(Call call) throws HostException {
+        return progress(last(call).orElse(""));
+    }
+
+    static VolumeProgress progress(String snapshot) {
+        return new VolumeProgress("snapshots", number(snapshot), 0);
+    }
+
+    private static long number(String snapshot) {
+        Matcher name = NAME.matcher(snapshot);
+        return name.matches() ? Long.parseLong(name.group(1)) : 0;
     }
 
     /** Deletes the snapshots of interrupted transfers. */

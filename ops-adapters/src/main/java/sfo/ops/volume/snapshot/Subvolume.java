@@ -385,6 +385,20 @@ final class Subvolume extends SnapshotStore {
         btrfs(call, "filesystem", "sync", folder.toString());
     }
 
+    /** Deletes the newest snapshot last, so that a repeated call finds the copy that it has already saved. */
+    @Override
+    void giveUp(List<String> later, Optional<String> common, String as, Call call) throws HostException {
+        String newest = later.get(later.size() - 1);
+        Path kept = path.resolveSibling(keptPrefix() + as + "-" + newest);
+        if (!Files.exists(kept)) {
+            btrfs(call, "subvolume", "snapshot", "-r", folder.resolve(newest).toString(), kept.toString());
+        }
+        btrfs(call, "filesystem", "sync", folder.toString());
+        for (String name : later) {
+            delete(name, call);
+        }
+    }
+
     private String keptPrefix() {
         return path.getFileName() + ".kept-";
     }

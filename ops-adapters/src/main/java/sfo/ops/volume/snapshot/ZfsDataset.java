@@ -322,15 +322,30 @@ final class ZfsDataset extends SnapshotStore {
     }
 
     private void setAside(String as, Call call) throws HostException {
-        zfs.needFree(call, "zfs", "rename", dataset, dataset + KEPT + as);
+        moveAway(as, call);
         endLeave(as, call);
+    }
+
+    /** Renames the dataset to a split-brain copy, and returns its name. An earlier copy of that name gets a number. */
+    private String moveAway(String as, Call call) throws HostException {
+        String kept = dataset + KEPT + as;
+        for (int number = 1; zfs.isThere(kept, call); number++) {
+            if (!zfs.isThere(kept + "." + number, call)) {
+                zfs.needFree(call, "zfs", "rename", kept, kept + "." + number);
+            }
+        }
+        zfs.needFree(call, "zfs", "rename", dataset, kept);
+        return kept;
     }
 
     @Override
     void endLeave(String as, Call call) throws HostException {
         String kept = dataset + KEPT + as;
         if (zfs.isThere(kept, call)) {
-            goOnWithout(kept, call);
+            Optional<String> last = all(kept, call).stream()
+                    .filter(name -> name.startsWith(SNAPSHOT) && !name.endsWith(UNFINISHED))
+                    .reduce((earlier, later) -> later);
+            goOnWithout(kept, last, call);
         }
     }
 
@@ -338,7 +353,7 @@ final class ZfsDataset extends SnapshotStore {
      * Recreates the replica as a clone of the last common snapshot. Then runs {@code zfs promote}, so that the clone
      * owns that snapshot and all earlier ones.
      */
-    private void goOnWithout(String kept, Call call) throws HostException {
+    private void goOnWithout(String kept, Optional<String> last, Call call) throws HostException {
         if (!zfs.isThere(dataset, call)) {
             zfs.set("readonly", "on", kept, call);
             zfs.need(call, "zfs", "inherit", "mountpoint", kept);
@@ -349,9 +364,6 @@ final class ZfsDataset extends SnapshotStore {
             }
             // Do not copy the space reservations, because the pool may lack the space for a second set.
             own.keySet().removeAll(RESERVED);
-            Optional<String> last = all(kept, call).stream()
-                    .filter(name -> name.startsWith(SNAPSHOT) && !name.endsWith(UNFINISHED))
-                    .reduce((earlier, later) -> later);
             List<String> words = new ArrayList<>(List.of("zfs", last.isPresent() ? "clone" : "create"));
             words.addAll(options(own));
             last.ifPresent(name -> words.add(kept + "@" + name));
@@ -509,11 +521,12 @@ final class ZfsDataset extends SnapshotStore {
         return Optional.empty();
     }
 
+    /** If the call is interrupted, {@link #endLeave} brings the replica back with all its snapshots. */
     @Override
-    void backTo(String name, Call call) throws HostException {
-        super.backTo(name, call);
-        versions().discardInterrupted(call);
-        zfs.needFree(call, "zfs", "rollback", at(name));
+    void giveUp(List<String> later, Optional<String> common, String as, Call call) throws HostException {
+        requireReplica(call);
+        unmount(call);
+        goOnWithout(moveAway(as, call), common.map(name -> SNAPSHOT + name), call);
     }
 
     /**

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -584,26 +585,64 @@ abstract class SnapshotMirrorContract extends CommandsContract<PrimaryVolume> {
                 .hasMessageContaining("must match after a switchover");
     }
 
-    /** Simulates a primary whose pool lost its last transactions. */
-    @Test
-    void aReplicaGivesUpASnapshotThatItsPrimaryLacks() throws Exception {
+    /** Gives b a snapshot with this file, as if a had sent it and were then restored from a backup. */
+    private String putReplicaAhead(String file) throws Exception {
         b.mirror.closeTarget(GROUP, b.volume, false, call());
+        a.write("ends-the-link", 1);
+        a.await(Role.PRIMARY, Sync.SOLO);
         SnapshotStore replica = b.mirror.of(GROUP, b.volume);
         replica.open(call());
-        b.write("lost", 1);
-        String lost = replica.take(List.of(), call());
-        replica.finish(lost, call());
+        b.write(file, 1);
+        String ahead = replica.take(List.of(), call());
+        replica.finish(ahead, call());
         replica.close("nothing", call());
-        assertThat(b.lastWhole()).isEqualTo(lost);
+        return ahead;
+    }
 
-        a.await(Role.PRIMARY, Sync.SOLO);
-        link(a, b, FIRST);
-        assertThat(b.pool.snapshots()).doesNotContain(lost);
+    private List<String> filesOfSplitBrainCopies(String... candidates) throws Exception {
+        List<String> found = new ArrayList<>();
+        for (String copy : b.state().otherCopies().splitBrain()) {
+            Path kept = b.pool.kept(copy.substring(copy.lastIndexOf('/') + 1));
+            Stream.of(candidates)
+                    .filter(file -> Files.exists(kept.resolve(file)))
+                    .forEach(found::add);
+        }
+        return found;
+    }
+
+    @Test
+    void aReplicaSavesEverySnapshotThatItsPrimaryLacks() throws Exception {
+        for (String file : List.of("lost", "lost-again")) {
+            String ahead = putReplicaAhead(file);
+            assertThat(a.mirror.replicated(GROUP, "tank")).contains(a.mirror.readProgress(GROUP, a.volume, call()));
+            assertThat(b.mirror.readProgress(GROUP, b.volume, call()).index())
+                    .isGreaterThan(
+                            a.mirror.readProgress(GROUP, a.volume, call()).index());
+            b.mirror.distrustReplica(GROUP, b.volume, true, call());
+            assertThat(b.state().sync()).isEqualTo(Sync.SOLO);
+            link(a, b, FIRST);
+            assertThat(b.pool.snapshots()).doesNotContain(ahead);
+        }
+        assertThat(filesOfSplitBrainCopies("lost", "lost-again")).containsExactlyInAnyOrder("lost", "lost-again");
         a.write("more", 1);
         awaitSame("more");
         b.promote(SECOND);
         assertThat(b.tank().resolve("lost")).doesNotExist();
         assertThat(b.tank().resolve("more")).exists();
+    }
+
+    @Test
+    void aReplicaWithoutACommonSnapshotIsSavedAndCopiedInFull() throws Exception {
+        String ahead = putReplicaAhead("lost");
+        SnapshotStore replica = b.mirror.of(GROUP, b.volume);
+        for (String name : replica.snapshots(call())) {
+            if (!name.equals(ahead)) {
+                replica.delete(name, call());
+            }
+        }
+        link(a, b, FIRST);
+        awaitSame("ends-the-link");
+        assertThat(filesOfSplitBrainCopies("lost")).containsExactly("lost");
     }
 
     static String unfinished(Appliance at) throws Exception {

@@ -353,7 +353,7 @@ public final class ProgressMachine {
 
     private List<Volume> tracked() {
         return context.definition().volumes().stream()
-                .filter(volume -> volume.kind().mirrorsBlocks())
+                .filter(volume -> volume.kind().mirrorsBlocks() || volume.bySnapshots())
                 .toList();
     }
 
