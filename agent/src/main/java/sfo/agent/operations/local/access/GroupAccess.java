@@ -75,6 +75,9 @@ public final class GroupAccess {
         if (s.state().openOperation().isPresent()) {
             return Optional.of(Answers.busy(group, s.state().openOperation().get()));
         }
+        if (s.standing() == Standing.UNCONFIRMED) {
+            return Optional.of(Answers.notServing(group, self()));
+        }
         return s.standing() == Standing.HOLDS
                 ? unstorable()
                 : Optional.of(Answer.refused(

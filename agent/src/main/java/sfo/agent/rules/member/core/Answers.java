@@ -26,6 +26,9 @@ public final class Answers {
 
     public static Answer wrongAppliance(DecisionContext context, String command) {
         String active = context.claim().appliance();
+        if (active.equals(context.self())) {
+            return notServing(context.group(), active);
+        }
         String where = active.isEmpty() ? "the active appliance" : active;
         return Answer.refused(
                 command + " refused: " + context.self() + " is not serving group " + context.group()
@@ -35,6 +38,15 @@ public final class Answers {
                                 ? "no appliance is known to hold the group's claim"
                                 : "appliance " + active + " holds the group's claim",
                         "run the command on " + where)));
+    }
+
+    /** For a command that needs a served group, on the appliance that owns the claim. No other appliance would accept it. */
+    public static Answer notServing(String group, String self) {
+        return Answer.refused(
+                self + " is the active appliance of group " + group + ", but is not serving it. No changes were made.",
+                List.of(ReasonCode.WRONG_APPLIANCE.blocks(
+                        "the group must be served first",
+                        "to see what " + self + " is waiting for, run: sfo status " + group)));
     }
 
     public static Answer witness(DecisionContext context, String command) {

@@ -199,7 +199,7 @@ public final class HealthMachine {
     /** What an operator can do about {@link #outdatedVolumes} if the group cannot be handed over. */
     public String remedyWithoutHandover(String resume) {
         if (context.journal().conflict().isPresent()) {
-            return "on the appliance that should be active, run: sfo resolve " + context.group();
+            return "first settle the conflicting claims";
         }
         if (context.journal().abstains() && !liveness.selfAnd(beat -> true).containsAll(context.otherVoters())) {
             return "start " + String.join(" and ", context.otherVoters()) + ", which must confirm the claim of "
