@@ -78,6 +78,10 @@ final class InvariantsPage {
 
                 Seeds from 9,000,000,000 on add orderly stops of agents and systems to those ranges, with faults and older voters.
 
+                Seeds from 10,000,000,000 on add the progress index to the schedules with dead and hung disks. Half of them restore one
+                appliance's machine, disk or data directory from a backup, or reinstall it, beside one or two other faults. The
+                administrator must then get the group served. No resync may overwrite more than 10 s of newer writes without consent.
+
                 Each invariant is checked after every event that could break it. I7 is also checked after all faults are repaired,
                 and I8 only in schedules with config backups. I5 concerns processes, so only real scenarios test it. Two active
                 appliances or lost writes are not a violation if an operator caused them: with `--override`, `--accept-loss`,

@@ -752,7 +752,14 @@ enum Mutation {
     }),
 
     /** Ignores health faults: neither repairs them nor hands the group over. */
-    IGNORE_THE_HEALTH_PROBES(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.ignoringFaults());
+    IGNORE_THE_HEALTH_PROBES(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.ignoringFaults()),
+
+    /** Knows only who wrote a copy, and not how far. */
+    RECORD_NO_PROGRESS(World.FIRST_WITH_PROGRESS, ProgressDefects.recordingNoProgress()),
+    /** Lets the engine's own records decide what a resync copies. */
+    IGNORE_THE_BRANCH_POINT(World.FIRST_WITH_PROGRESS, ProgressDefects.ignoringTheBranchPoint()),
+    /** A reinstalled owner does not yield the group. */
+    OVERLOOK_A_MISSING_COPY(World.FIRST_WITH_PROGRESS, ProgressDefects.overlookingAMissingCopy());
 
     @SuppressWarnings("ImmutableEnumChecker") // The rules have no state.
     final Rules rules;

@@ -93,6 +93,13 @@ class SimulationTest {
     }
 
     @Test
+    void anOlderCopyNeverWinsAfterARestoreOrAReinstallation() {
+        assertThat(Simulation.search(new Rules(), World.FIRST_WITH_PROGRESS, SCHEDULES / 3, new Tally())
+                        .map(SimulationTest::describeFailure))
+                .isEmpty();
+    }
+
+    @Test
     void invariantsHoldWithOrderlyStops() {
         assertThat(Simulation.search(new Rules(), World.FIRST_WITH_ORDERLY_STOPS, SCHEDULES / 3, new Tally())
                         .map(SimulationTest::describeFailure))
@@ -174,7 +181,9 @@ class SimulationTest {
                 8_000_002_635L,
                 8_000_007_100L,
                 1_112_494_170L,
-                1_333_031_089L
+                1_333_031_089L,
+                10_000_000_115L,
+                10_000_000_251L
             })
     void invariantsHoldForRegressionSeeds(long seed) {
         assertThat(Simulation.run(new Rules(), seed).violation()).isEmpty();
