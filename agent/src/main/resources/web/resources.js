@@ -23,7 +23,7 @@ const none = (noun, subcommand) => empty(`No ${noun} exist. To add one, see: `, 
 
 /** These lists show definitions. A resource that the active appliance cannot serve is named in a reason. */
 function outages(groups) {
-  return groups.flatMap(group => group.reasons.filter(reason => ['NOT-SERVED', 'RESOURCE-OFFLINE'].includes(reason.code))
+  return groups.flatMap(group => group.reasons.filter(reason => ['NOT-SERVED', 'DATA-OUTDATED', 'RESOURCE-OFFLINE'].includes(reason.code))
     .map(reason => h('p.notice.critical', {}, badge({ tone: 'critical', label: 'Unavailable' }), `${group.name}: ${reason.text}`)));
 }
 
