@@ -10,8 +10,8 @@ import sfo.protocol.model.VolumeProgress;
  * @param watched whether this agent has seen the copy being written. If so, it cannot have been restored since
  */
 public record CopyFacts(CopyHistory history, Reading reading, Optional<VolumeProgress> found, boolean watched) {
-    /** How many indexes a primary can write while it steps down. It completes its held writes, and unmounts the volume. */
-    private static final long STEPPING_DOWN = 5;
+    /** How far a primary's index may rise without clients. Each mount and unmount raises that of btrfs and ZFS. */
+    private static final long WITHOUT_CLIENTS = 30;
 
     /** The state of the read of the copy's disk. */
     public enum Reading {
@@ -32,7 +32,7 @@ public record CopyFacts(CopyHistory history, Reading reading, Optional<VolumePro
         VolumeProgress held = history.held();
         return progress().map(disk -> {
             long announced = held.fileSystem().equals(disk.fileSystem()) ? Math.min(disk.index(), held.index()) : 0;
-            return disk.at(Math.max(announced, disk.index() - (history.asPrimary() ? STEPPING_DOWN : 1)));
+            return disk.at(Math.max(announced, disk.index() - (history.asPrimary() ? WITHOUT_CLIENTS : 1)));
         });
     }
 

@@ -8,7 +8,7 @@ import sfo.protocol.model.VolumeProgress;
  * What an appliance has stored about its own copy of a volume. It describes the past, so a restored disk may contradict it.
  *
  * @param held the newest acknowledged progress that was written to this copy
- * @param asPrimary whether this copy was the primary then
+ * @param asPrimary whether this copy has been promoted since it last followed a primary
  * @param shared an index that the other copy had reached while the two were mirrored
  * @param branch empty while the copy is mirrored, and afterwards until its disk has been read
  */
@@ -22,6 +22,11 @@ public record CopyHistory(VolumeProgress held, boolean asPrimary, long shared, O
     public CopyHistory written(VolumeProgress acknowledged, boolean mirrored) {
         return new CopyHistory(
                 acknowledged, true, mirrored ? acknowledged.index() - UNCERTAIN_INDEXES : shared, branch);
+    }
+
+    /** Before a promotion, which changes the disk even if it is rolled back. */
+    public CopyHistory promoted(VolumeProgress acknowledged) {
+        return new CopyHistory(acknowledged, true, shared, branch);
     }
 
     /** For a replica that receives every write. */

@@ -212,6 +212,11 @@ public final class ProgressMachine {
         CopyHistory history = isLinked(state) ? facts.history().linked() : facts.history();
         VolumeProgress own = acknowledged.get(state.volume());
         if (own == null) {
+            boolean promoted = state.role() == Role.PRIMARY
+                    || (context.ownsClaim() && context.journal().openOperation().isPresent());
+            if (promoted && !history.asPrimary()) {
+                history = history.promoted(facts.acknowledged().orElse(history.held()));
+            }
             return new CopyFacts(history, facts.reading(), facts.found(), facts.watched());
         }
         // Only a new index is known to be mirrored. An earlier one may date from before the link.
@@ -301,10 +306,11 @@ public final class ProgressMachine {
         }
     }
 
-    /** Stores a new branch point at once, because it cannot be found again after the copy has been written alone. */
+    /** Stores a new branch point or a promotion at once, because the disk no longer shows them once it has been written. */
     private void store() {
         var next = new StoredProgress(known, each(copies, copy -> copy.facts().history()));
-        boolean branched = !each(next.copies(), CopyHistory::branch).equals(each(stored.copies(), CopyHistory::branch));
+        Function<CopyHistory, List<?>> urgent = history -> List.of(history.branch(), history.asPrimary());
+        boolean branched = !each(next.copies(), urgent).equals(each(stored.copies(), urgent));
         boolean loaded = context.exists() || context.journal().destroyed();
         if (loaded && (branched || repeats || context.isPast(storeAt))) {
             if (repeats || !next.equals(stored)) {

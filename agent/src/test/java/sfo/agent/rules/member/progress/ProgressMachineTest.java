@@ -132,6 +132,18 @@ class ProgressMachineTest {
     }
 
     @Test
+    void theMountOfAFailoverThatRolledBackIsNotAcknowledgedProgress() {
+        write(200);
+        read(b.on(mirror(Role.SECONDARY, Sync.LOST)), 200);
+        read(b.on(mirror(Role.PRIMARY, Sync.SOLO)), 200);
+        boot(b, stored(b));
+        read(b.on(mirror(Role.SECONDARY, Sync.LOST)), 212);
+        assertThat(b.memory.progress().known().volumes()).containsEntry("tank", at(200));
+        assertThat(b.memory.progress().copies().get("tank").facts().acknowledged())
+                .contains(at(200));
+    }
+
+    @Test
     void aReinstalledOwnerCedesButCannotResume() {
         write(200);
         read(b.on(mirror(Role.SECONDARY, Sync.LOST)), 200);
