@@ -3,18 +3,47 @@ package sfo.ops.exec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 
 /** Reads what /proc shows about processes and their mounts. A process may exit at any time. */
 public final class ProcFs {
     private ProcFs() {}
+
+    /**
+     * The processes that satisfy a test of their directory in /proc. Prefer it to {@link ProcessHandle#allProcesses},
+     * which reads a file of every process, including hundreds of kernel threads.
+     */
+    public static List<ProcessHandle> processes(Predicate<Path> wanted) throws HostException {
+        List<ProcessHandle> found = new ArrayList<>();
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
+            for (Path process : all) {
+                if (wanted.test(process)) {
+                    ProcessHandle.of(Long.parseLong(String.valueOf(process.getFileName())))
+                            .ifPresent(found::add);
+                }
+            }
+        } catch (IOException | DirectoryIteratorException e) {
+            throw new HostException("cannot read /proc: " + e.getMessage(), e);
+        }
+        return found;
+    }
+
+    /** False for a kernel thread, a zombie, and a process that this one may not inspect. */
+    static boolean runsProgram(Path process) {
+        Path link = process.resolve("exe");
+        return !target(link).equals(link);
+    }
 
     /** Decodes leniently, because directory names need not be valid UTF-8. */
     public static String mountInfo(Path process) throws IOException {

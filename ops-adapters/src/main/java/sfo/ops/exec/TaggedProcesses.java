@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ProgressWatch;
@@ -37,8 +36,9 @@ final class TaggedProcesses {
 
     private static void awaitIfMustFinish(ProcessHandle process, Call call) throws HostException {
         ProgressWatch watch = call.watch();
-        while (carries(process.pid(), MUST_FINISH + "=")) {
-            String name = ProcFs.name(Path.of("/proc/" + process.pid()));
+        Path directory = Path.of("/proc/" + process.pid());
+        while (carries(directory, MUST_FINISH + "=")) {
+            String name = ProcFs.name(directory);
             if (watch.hasExpired()) {
                 throw new HostException(name
                         + " is still working on the volume and must not be interrupted; wait until it has finished");
@@ -97,22 +97,20 @@ final class TaggedProcesses {
         }
     }
 
-    private static List<ProcessHandle> carriers(String variable, String value) {
-        try (Stream<ProcessHandle> all = ProcessHandle.allProcesses()) {
-            return all.filter(process -> carries(process.pid(), variable + "=" + value + "\0"))
-                    .toList();
-        }
+    private static List<ProcessHandle> carriers(String variable, String value) throws HostException {
+        return ProcFs.processes(
+                process -> ProcFs.runsProgram(process) && carries(process, variable + "=" + value + "\0"));
     }
 
-    private static boolean carries(long pid, String prefix) {
+    private static boolean carries(Path process, String prefix) {
         long until = System.nanoTime() + EXEC_TAKES.toNanos();
         try {
-            String environment = environment(pid);
+            String environment = environment(process);
             boolean becomes = true;
             while (environment.isEmpty() && becomes && System.nanoTime() < until) {
-                becomes = isInExec(pid);
+                becomes = isInExec(process);
                 // Read again even if no exec is in progress, because one may have just finished.
-                environment = environment(pid);
+                environment = environment(process);
             }
             return ("\0" + environment).contains("\0" + prefix);
         } catch (IOException gone) {
@@ -120,8 +118,8 @@ final class TaggedProcesses {
         }
     }
 
-    private static String environment(long pid) throws IOException {
-        return Files.readString(Path.of("/proc/" + pid + "/environ"), StandardCharsets.ISO_8859_1);
+    private static String environment(Path process) throws IOException {
+        return Files.readString(process.resolve("environ"), StandardCharsets.ISO_8859_1);
     }
 
     /**
@@ -129,8 +127,8 @@ final class TaggedProcesses {
      * excludes kernel threads and zombies, whose vsize is 0, and processes with an empty environment, whose env_end is
      * set. Source: proc(5), stat.
      */
-    private static boolean isInExec(long pid) throws IOException {
-        String stat = Files.readString(Path.of("/proc/" + pid + "/stat"), StandardCharsets.ISO_8859_1);
+    private static boolean isInExec(Path process) throws IOException {
+        String stat = Files.readString(process.resolve("stat"), StandardCharsets.ISO_8859_1);
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
         return fields.length > 48 && !fields[20].equals("0") && fields[48].equals("0");
     }

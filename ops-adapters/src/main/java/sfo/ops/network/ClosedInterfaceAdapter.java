@@ -158,7 +158,7 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
             make(resource, before.get(NIC), ipvlan ? "ipvlan" : "macvlan", wanted, call);
         } else {
             List<String> lines = new ArrayList<>();
-            if (ip.link(group, slot, call).isPresent()) {
+            if (group.has(slot, call)) {
                 lines.add("link set dev " + slot + " down");
                 lines.add("link del dev " + slot);
             }
@@ -207,7 +207,7 @@ final class ClosedInterfaceAdapter implements Adapter<ClosedInterface> {
         String slot = resource.definition().slot();
         Namespace group = Namespace.of(resource.group()).needed();
         Ip.Link nic = Nics.named(device, ip.links(host, call), slot);
-        Optional<Ip.Link> there = ip.link(group, slot, call);
+        Optional<Ip.Link> there = group.has(slot, call) ? ip.link(group, slot, call) : Optional.empty();
         boolean fits = there.isPresent()
                 && there.get().kind().equals(kind)
                 && there.get().parent() == nic.index();

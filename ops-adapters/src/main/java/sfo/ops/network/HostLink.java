@@ -1,7 +1,6 @@
 package sfo.ops.network;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.sun.jna.LastErrorException;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -21,7 +20,6 @@ import java.util.zip.CRC32;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.network.packet.Addresses;
-import sfo.ops.network.packet.Libc;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.Nic;
@@ -249,23 +247,8 @@ final class HostLink {
     /** Deletes the link and its routes. Does not run {@code ip} if the link does not exist. */
     void remove(String group, String slot, Call call) throws HostException {
         String name = name(group, slot);
-        if (exists(name, call)) {
+        if (host.has(name, call)) {
             ip.act(host, List.of("link del dev " + name), call);
         }
-    }
-
-    private boolean exists(String name, Call call) throws HostException {
-        return host.call(
-                () -> {
-                    try {
-                        return Libc.if_nametoindex(name) != 0;
-                    } catch (LastErrorException e) {
-                        if (e.getErrorCode() != Libc.ENODEV) {
-                            throw new HostException("cannot look up interface " + name + ": " + Libc.words(e), e);
-                        }
-                        return false;
-                    }
-                },
-                call);
     }
 }

@@ -2,6 +2,7 @@ package sfo.ops.network;
 
 import com.sun.jna.LastErrorException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ public record Namespace(Optional<String> name) {
     static final String PREFIX = "sfo-";
 
     private static final Path CURRENT = Path.of("/proc/thread-self/ns/net");
+    private static final Path DEVICES = Path.of("/proc/thread-self/net/dev");
     private static final Path OWN_ID = ProcFs.target(OWN.path());
 
     /**
@@ -107,19 +109,21 @@ public record Namespace(Optional<String> name) {
         } catch (IOException e) {
             throw new HostException("cannot read " + path() + ": " + e.getMessage(), e);
         }
-        long self = ProcessHandle.current().pid();
-        try (Stream<ProcessHandle> all = ProcessHandle.allProcesses()) {
-            return all.filter(process -> process.pid() != self && link.equals(networkOf(process.pid())))
-                    .toList();
-        }
+        return ProcFs.processes(process ->
+                        ProcFs.target(process.resolve("ns/net")).toString().equals(link))
+                .stream()
+                .filter(process -> !process.equals(ProcessHandle.current()))
+                .toList();
     }
 
-    private static String networkOf(long pid) {
-        try {
-            return Files.readSymbolicLink(Path.of("/proc/" + pid + "/ns/net")).toString();
-        } catch (IOException gone) {
-            return "";
-        }
+    /**
+     * Whether the namespace has a network device of this name. Starts no process, whereas if_nametoindex(3) makes the
+     * kernel run modprobe twice for a missing device.
+     */
+    boolean has(String device, Call call) throws HostException {
+        return call(() -> Files.readString(DEVICES, StandardCharsets.ISO_8859_1), call)
+                .lines()
+                .anyMatch(line -> line.stripLeading().startsWith(device + ":"));
     }
 
     /** Runs {@code work} on another thread in this namespace. Sockets that it opens stay in the namespace. */

@@ -44,6 +44,17 @@ class NamespaceTest extends Sandbox {
     }
 
     @Test
+    void findsADeviceOnlyByItsWholeNameAndInItsOwnNamespace() throws Exception {
+        Namespace other = addNamespace(id);
+        ip(other, "link add sfo-has0 type veth peer name sfo-has1");
+
+        assertThat(other.has("sfo-has0", call())).isTrue();
+        assertThat(other.has("sfo-has", call())).isFalse();
+        assertThat(other.has("has0", call())).isFalse();
+        assertThat(Namespace.OWN.has("sfo-has0", call())).isFalse();
+    }
+
+    @Test
     void reusesThreadsAndLeavesNoneInside() throws Exception {
         Namespace other = addNamespace(id);
         Path inside = other.call(NamespaceTest::current, call());
