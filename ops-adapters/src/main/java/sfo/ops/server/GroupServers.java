@@ -47,8 +47,6 @@ public final class GroupServers {
 
     private static final Duration EXTENSION = Duration.ofSeconds(30);
     private static final Duration LONGEST_START = Duration.ofMinutes(15);
-    /** The polling interval. A shorter one would take processor time from the starting server. */
-    private static final Duration POLL = Duration.ofMillis(8);
 
     private static final Duration CONNECT = Duration.ofMillis(100);
     /** The file that holds the ID of the server's main process; see {@code private-view.sh}. */
@@ -147,9 +145,9 @@ public final class GroupServers {
         } else {
             exec.daemon(argv, Map.of(), log);
         }
-        long giveUpAt = System.nanoTime() + START.toNanos();
-        while (!Files.exists(server.file(BEGUN)) && System.nanoTime() - giveUpAt < 0) {
-            RunFiles.pause();
+        long began = System.nanoTime();
+        while (!Files.exists(server.file(BEGUN)) && System.nanoTime() - began < START.toNanos()) {
+            RunFiles.backOff(began);
         }
     }
 
@@ -293,20 +291,9 @@ public final class GroupServers {
     }
 
     private static List<ProcessHandle> found(Server server) throws HostException {
-        List<ProcessHandle> found = new ArrayList<>();
         Map<Path, Boolean> views = new HashMap<>();
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
-            views.put(Files.readSymbolicLink(Path.of("/proc/self/ns/mnt")), false);
-            for (Path process : all) {
-                if (isOf(server, process, views)) {
-                    ProcessHandle.of(Long.parseLong(process.getFileName().toString()))
-                            .ifPresent(found::add);
-                }
-            }
-        } catch (IOException e) {
-            throw new HostException("cannot read /proc: " + e.getMessage(), e);
-        }
-        return found;
+        views.put(ProcFs.target(Path.of("/proc/self/ns/mnt")), false);
+        return ProcFs.processes(process -> isOf(server, process, views));
     }
 
     /** The known processes that are still running. Zombies do not count. */
@@ -322,16 +309,22 @@ public final class GroupServers {
      * open.
      */
     private static boolean isOf(Server server, Path process, Map<Path, Boolean> views) {
-        if (isInView(server, process, views)) {
-            return true;
+        try {
+            return isInView(server, process, views);
+        } catch (IOException mainThreadEnded) {
+            return hasThreadInView(server, process, views);
         }
-        if (Files.isReadable(process.resolve("ns/mnt"))) {
-            return false;
-        }
+    }
+
+    private static boolean hasThreadInView(Server server, Path process, Map<Path, Boolean> views) {
         try (DirectoryStream<Path> threads = Files.newDirectoryStream(process.resolve("task"))) {
             for (Path thread : threads) {
-                if (isInView(server, thread, views)) {
-                    return true;
+                try {
+                    if (isInView(server, thread, views)) {
+                        return true;
+                    }
+                } catch (IOException ended) {
+                    // Another thread may still be running.
                 }
             }
         } catch (IOException | DirectoryIteratorException ended) {
@@ -340,17 +333,13 @@ public final class GroupServers {
         return false;
     }
 
-    private static boolean isInView(Server server, Path task, Map<Path, Boolean> views) {
-        try {
-            Path view = Files.readSymbolicLink(task.resolve("ns/mnt"));
-            // Cache only negative results. Namespace IDs are reused, so a stale positive result could get the wrong
-            // process killed.
-            boolean marked = views.getOrDefault(view, true) && hasMark(server, task, view);
-            views.putIfAbsent(view, marked);
-            return marked;
-        } catch (IOException ended) {
-            return false;
-        }
+    private static boolean isInView(Server server, Path task, Map<Path, Boolean> views) throws IOException {
+        Path view = Files.readSymbolicLink(task.resolve("ns/mnt"));
+        // Cache only negative results. Namespace IDs are reused, so a stale positive result could get the wrong
+        // process killed.
+        boolean marked = views.getOrDefault(view, true) && hasMark(server, task, view);
+        views.putIfAbsent(view, marked);
+        return marked;
     }
 
     /**
@@ -483,12 +472,13 @@ public final class GroupServers {
      * @throws HostException quoting the server's logs, as soon as its main process exits or when the time runs out
      */
     public void await(Server server, Supplier<String> goal, Condition condition, Call call) throws HostException {
-        long patience = System.nanoTime() + START.toNanos();
+        long began = System.nanoTime();
         while (!condition.holds()) {
             // Also treat the server as exited if it still has no process after the start timeout. hasExited() needs the
             // main process ID, which is not recorded if the command has not begun or an earlier release started it.
             if (hasExited(server)
-                    || (System.nanoTime() > patience && found(server).isEmpty())) {
+                    || (System.nanoTime() - began > START.toNanos()
+                            && found(server).isEmpty())) {
                 throw new HostException(server.unit() + " exited before it could " + goal.get() + ": "
                         + ServerLogs.quote(server.folder()));
             }
@@ -496,7 +486,7 @@ public final class GroupServers {
                 call.check("waiting for " + server.unit() + " to " + goal.get() + ": "
                         + ServerLogs.quote(server.folder()));
             }
-            RunFiles.pause(POLL);
+            RunFiles.backOff(began);
         }
     }
 

@@ -79,6 +79,17 @@ public final class RunFiles {
         pause(Duration.ofMillis(4));
     }
 
+    /**
+     * Sleeps between the polls of a starting server, for a twentieth of the wait so far and within 4 to 60 ms. At a fixed
+     * short interval, the polls would take much of a slow host's processor time from that server.
+     *
+     * @param began a value of {@link System#nanoTime}
+     */
+    static void backOff(long began) throws HostException {
+        long waited = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+        pause(Duration.ofMillis(Math.max(4, Math.min(waited / 20, 60))));
+    }
+
     public static void pause(Duration time) throws HostException {
         try {
             TimeUnit.NANOSECONDS.sleep(time.toNanos());

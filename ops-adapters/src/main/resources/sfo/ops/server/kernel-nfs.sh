@@ -55,7 +55,7 @@ start)
     # If the monitor cannot record a client, lockd refuses each NFSv3 lock at once.
     mkdir -p /run/no-locks/current /run/no-locks/previous
     mkdir -m 500 /run/no-locks/current/sm
-    /bin/sh "$2/status-monitor.sh" "$2" "${SFO_NFS_MONITOR:-/run/no-locks}" "$SFO_NFS_GRACE" ||
+    unshare --mount --propagation unchanged /bin/sh "$2/status-monitor.sh" "$2" "${SFO_NFS_MONITOR:-/run/no-locks}" "$SFO_NFS_GRACE" ||
         [ -z "${SFO_NFS_MONITOR:-}" ] || printf 'rpc.statd did not start; see %s' "$2/output.log" >"$2/no-monitor"
     # The host's /run is often mounted noexec.
     install "$2/nfsd-recovery" /run

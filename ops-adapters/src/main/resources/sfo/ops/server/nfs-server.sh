@@ -30,7 +30,7 @@ case $version in
 *) export SFO_NFS_UNKNOWN_VERSION=1 ;;
 esac
 if [ -n "${SFO_NFS_MONITOR:-}" ]; then
-    /bin/sh "$1/status-monitor.sh" "$1" "$SFO_NFS_MONITOR" "$SFO_NFS_GRACE" ||
+    unshare --mount --propagation unchanged /bin/sh "$1/status-monitor.sh" "$1" "$SFO_NFS_MONITOR" "$SFO_NFS_GRACE" ||
         printf 'rpc.statd did not start; see %s' "$1/output.log" >"$1/no-monitor"
 fi
 DBUS_SYSTEM_BUS_ADDRESS="unix:path=$1/dbus.sock"

@@ -6,9 +6,9 @@ set -e
 LD_PRELOAD=
 for library in "${0%/*}"/*.so; do
     if [ -e "$library" ]; then
-        cp "$library" /run
         LD_PRELOAD="$LD_PRELOAD /run/${library##*/}"
     fi
 done
+[ -z "$LD_PRELOAD" ] || cp "${0%/*}"/*.so /run
 export LD_PRELOAD SFO_FLUSH_RULES="${0%/*}/flush-rules"
 exec "$@"

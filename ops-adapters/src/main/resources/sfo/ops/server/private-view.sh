@@ -19,19 +19,22 @@ while [ "$1" != -- ]; do
     shift
 done
 shift
+# From here on, a word is a line. The shell's "read" would take one system call for each byte.
+set -f
+IFS='
+'
 # true if the mount point leads to a kept path, or lies below one
 kept() {
-    while read -r keep; do
+    for keep in $keeps; do
         case $keep/ in "$1"/*) return 0 ;; esac
         case $1/ in "$keep"/*) return 0 ;; esac
-    done <<KEEPS
-${keeps%?}
-KEEPS
+    done
     return 1
 }
 forget=
+points=$(cut -d ' ' -f 5 /proc/self/mountinfo)
 # the kernel writes a space in a path as \040, which printf knows as \0040
-while read -r _ _ _ _ point _; do
+for point in $points; do
     case $point in
     *\\*) point=$(printf '%b' "$(printf '%s' "$point" | sed 's/\\\([0-7]\)/\\0\1/g')") ;;
     esac
@@ -44,21 +47,17 @@ while read -r _ _ _ _ point _; do
         forget="$forget$point
 "
     fi
-done </proc/self/mountinfo
+done
 # -n: the table of mounts in userspace belongs to the host; a failure is one that went with the mount it lay on
 # -i, -c: no helper and no path lookup, which would wait for a network file system that this very server is to serve
 if [ -n "$forget" ]; then
-    set -f
-    IFS='
-'
     # shellcheck disable=SC2086  # a word is a line
     umount -n -l -i -c $forget 2>/dev/null || :
-    unset IFS
-    set +f
 fi
 mount -n -a -T "$mounts"
 # Unless the host collects core files in one place, Samba would leave one in /run for each crash.
+{ read -r pattern </proc/sys/kernel/core_pattern; } 2>/dev/null || :
 # shellcheck disable=SC3045  # dash, bash and BusyBox have this option
-grep -qs '^[/|@]' /proc/sys/kernel/core_pattern || ulimit -c 0
+case ${pattern:-} in [/\|@]*) ;; *) ulimit -c 0 ;; esac
 echo $$ >"$begun"
 exec "$@"

@@ -1,22 +1,19 @@
 #!/bin/sh
 # status-monitor.sh FOLDER STATE GRACE
-# Starts rpc.statd for a group's NFS server, and returns when it listens. Runs in the server's view, after rpcbind and before the
-# server. FOLDER is the server's runtime directory, STATE the directory that StatusMonitor prepared on the volume.
+# Starts rpc.statd for a group's NFS server, and returns when it listens. Runs after rpcbind and before the server, in a copy of
+# the server's view that unshare has made.
+# FOLDER is the server's runtime directory, STATE the directory that StatusMonitor prepared on the volume.
 # In the background, it then waits for the failover addresses and asks the previous server's clients to reclaim their locks.
 set -e
 folder=$1 state=$2 grace=$3
 work=/run/status-monitor
-
-if [ "${4:-}" != private ]; then
-    exec unshare --mount --propagation unchanged /bin/sh "$0" "$@" private
-fi
 
 # An /etc without DNS: the monitor starts before the network is up, and clients are recorded by their addresses.
 mkdir -p $work/etc
 for name in netconfig protocols services rpc passwd group ld.so.cache hosts.allow hosts.deny; do
     if [ -e /etc/$name ]; then set -- "$@" /etc/$name; fi
 done
-shift 4
+shift 3
 cp -L "$@" $work/etc
 printf 'hosts: files\npasswd: files\ngroup: files\n' >$work/etc/nsswitch.conf
 printf '127.0.0.1 localhost\n::1 localhost\n' >$work/etc/hosts
@@ -28,8 +25,7 @@ if [ -d /proc/sys/fs/nfs ]; then mount -n -t tmpfs none /proc/sys/fs/nfs; fi
 # The daemons run as the owner of their directory. The ID of statd can differ between appliances.
 user=$(id -u statd 2>/dev/null || echo 65534)
 find /var/lib/nfs ! -uid "$user" -exec chown "$user:65534" {} +
-cp "$folder/status-callout.sh" $work/callout
-chmod 755 $work/callout
+install -m 755 "$folder/status-callout.sh" $work/callout
 # Distributions build rpc.statd with different default directories.
 rpc.statd --state-directory-path /var/lib/nfs --no-notify --port 32765 --ha-callout $work/callout
 
@@ -94,6 +90,7 @@ notify() {
     wait
 }
 
-if [ -n "$(ls "$state/previous")" ]; then
+set -- "$state"/previous/*
+if [ -e "$1" ]; then
     notify </dev/null &
 fi
