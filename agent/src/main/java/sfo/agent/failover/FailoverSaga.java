@@ -225,8 +225,11 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         } else if (order instanceof MayOpen longer) {
             mayOpen = before(longer.until());
         } else if (order instanceof Prepare prepare && state.opened().isEmpty()) {
+            // A handover prepares again when the address is already down. A second warm-up would only delay it.
+            if (ahead.equals(Ahead.NOTHING)) {
+                WarmUp.start(runner, SerializationExtension.get(context.getSystem()), prepare);
+            }
             ahead = Ahead.look(runner, prepare.plan().steps(), Duration.ofMillis(prepare.afterMillis()));
-            WarmUp.start(runner, SerializationExtension.get(context.getSystem()), prepare);
         } else if (order instanceof Look) {
             look(state);
         } else if (order instanceof SagaRequest.Reapply reapply) {
