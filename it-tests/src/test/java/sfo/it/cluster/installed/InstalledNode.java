@@ -14,6 +14,7 @@ import sfo.it.cluster.Unchecked;
 import sfo.it.cluster.Wait;
 import sfo.it.cluster.machine.MachineCluster;
 import sfo.it.cluster.machine.MachineNode;
+import sfo.ops.exec.Exec;
 
 /**
  * A Debian server with the product's package in root's home directory. A scenario can install the package as the manual
@@ -59,9 +60,9 @@ public final class InstalledNode extends MachineNode {
     }
 
     public void reboot() {
-        // The delay lets this command return before the shutdown ends its connection.
-        spawn("sleep 2; systemctl reboot");
-        Wait.until(this + " shuts down", () -> !hasPower());
+        // The exit code proves nothing, because the shutdown may end the command's connection first.
+        Exec.Output asked = exec("systemctl", "reboot");
+        Wait.until(this + " shuts down after " + asked, () -> !hasPower());
         cutPower();
         boot();
     }
