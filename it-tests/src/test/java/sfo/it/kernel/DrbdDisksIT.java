@@ -274,7 +274,7 @@ class DrbdDisksIT extends Scenario {
         cluster.members().forEach(member -> member.sh("dmesg --clear"));
         cluster.start();
         a.sfo.awaitReason("NOT-SERVED");
-        a.sfo.refused("MIRROR-BEHIND", "move demo -y");
+        a.sfo.awaitDryRun(reply -> reply.codes().contains("MIRROR-BEHIND"), "move demo");
         repairAndResume();
         cluster.awaitMirrors(a, b);
 

@@ -65,13 +65,13 @@ public record Opening(Claim claim) implements Rule {
                 || (alone && (refused || !facts.has(Marker.DISCARDABLE)))
                 // The requesting primary might have no history in common with a spare.
                 || (refused && facts.hasSpares());
-        return decision.run(Command.PAIR)
+        Decision opened = decision.run(Command.PAIR)
                 .runIf(consented, Command.SAVE_SPLIT_BRAIN_COPY)
                 .runIf(!consented && facts.isManaged() && record.sync() != Sync.NEW, Command.KEEP_OLDER_COPY)
                 .runIf(full, Command.INVALIDATE)
                 .runIf(!full && alone, Command.CONNECT_DISCARDING)
-                .store(opened(facts))
-                .clear(full ? new Marker[] {Marker.DETACHED, Marker.FAILED_ALONE, Marker.DISCARDABLE} : new Marker[0])
+                .store(opened(facts));
+        return (full ? opened.clear(Marker.DETACHED, Marker.FAILED_ALONE, Marker.DISCARDABLE) : opened)
                 .run(Command.CONNECT);
     }
 
