@@ -12,7 +12,7 @@ import sfo.it.cluster.Switch;
 import sfo.it.cluster.Wait;
 import sfo.it.simulate.drbd.Kernels;
 import sfo.it.simulate.drbd.Resource;
-import sfo.ops.volume.drbd.DrbdEvents;
+import sfo.ops.volume.drbd.kernel.DrbdEvents;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.drbd.rules.DrbdStatus.Disk;
 import sfo.ops.volume.state.Evidence;

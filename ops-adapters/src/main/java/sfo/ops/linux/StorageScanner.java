@@ -24,7 +24,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.ToolOutput;
-import sfo.ops.volume.drbd.DrbdEvents;
+import sfo.ops.volume.drbd.kernel.DrbdEvents;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.SubvolumeTree;

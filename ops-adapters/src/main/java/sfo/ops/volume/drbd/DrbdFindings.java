@@ -3,6 +3,7 @@ package sfo.ops.volume.drbd;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import sfo.ops.volume.drbd.kernel.DrbdPeer;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.HostException;
+import sfo.ops.volume.drbd.kernel.DrbdPeer;
 import sfo.protocol.model.Volume;
 
 /**

@@ -18,6 +18,7 @@ import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.disk.DiskErrors;
+import sfo.ops.volume.drbd.kernel.DrbdEvents;
 import sfo.ops.volume.drbd.kernel.DrbdKernelLog;
 import sfo.ops.volume.drbd.rules.DrbdStates;
 import sfo.ops.volume.drbd.rules.DrbdStatus;

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.api.Call;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.DiskIdFile;
+import sfo.ops.volume.drbd.kernel.DrbdEvents;
 import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Volume;

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import sfo.ops.volume.drbd.kernel.DrbdPeer;
 
 class DrbdPeerTest {
     @ParameterizedTest

@@ -1,4 +1,4 @@
-/** Reads what DRBD's kernel module writes: its log and its metadata. */
+/** Reads what DRBD's kernel module writes: its status, its log and its metadata. */
 @NullMarked
 package sfo.ops.volume.drbd.kernel;
 

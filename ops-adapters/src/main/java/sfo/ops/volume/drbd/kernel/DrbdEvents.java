@@ -1,4 +1,4 @@
-package sfo.ops.volume.drbd;
+package sfo.ops.volume.drbd.kernel;
 
 import java.util.Arrays;
 import java.util.HashMap;
@@ -32,7 +32,7 @@ public final class DrbdEvents {
      * Parses the status. If there are several peers, the result describes the peer that is among {@code members}; see
      * {@link DrbdPeer#replicas}.
      */
-    static Optional<DrbdStatus> parse(String events, Set<String> members) {
+    public static Optional<DrbdStatus> parse(String events, Set<String> members) {
         Map<String, String> said = new HashMap<>();
         Map<String, Map<String, String>> byNode = new LinkedHashMap<>();
         for (String line : events.lines().toList()) {

@@ -1,4 +1,4 @@
-package sfo.ops.volume.drbd;
+package sfo.ops.volume.drbd.kernel;
 
 import java.util.List;
 import java.util.Locale;
@@ -11,12 +11,12 @@ import java.util.Set;
  * @param diskless whether the peer has no disk by design, as a tiebreaker does
  * @param values its settings or its status fields, depending on the source
  */
-record DrbdPeer(String name, boolean diskless, Map<String, String> values) {
+public record DrbdPeer(String name, boolean diskless, Map<String, String> values) {
     /**
      * Returns the peers that may be the other appliance. These are the peers that have a disk and a group member's
      * name, or all peers with a disk if no name matches.
      */
-    static List<DrbdPeer> replicas(List<DrbdPeer> peers, Set<String> members) {
+    public static List<DrbdPeer> replicas(List<DrbdPeer> peers, Set<String> members) {
         List<DrbdPeer> withDisk =
                 peers.stream().filter(peer -> !peer.diskless()).toList();
         List<DrbdPeer> named = withDisk.stream()
@@ -32,7 +32,7 @@ record DrbdPeer(String name, boolean diskless, Map<String, String> values) {
         return one.startsWith(other) || other.startsWith(one);
     }
 
-    String value(String key) {
+    public String value(String key) {
         return values.getOrDefault(key, "");
     }
 }
