@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
@@ -20,17 +19,18 @@ public final class OutdatedCopies {
     /**
      * Adds a fault for each outdated volume of an owner that is not serving.
      *
+     * @param missing the volumes of which this appliance has no record
      * @param found returns what the disk of a volume says
      */
     public static List<Fault> withFaults(
             List<Fault> others,
             List<String> outdated,
-            List<MirrorState> states,
+            List<String> missing,
             Function<String, Optional<VolumeProgress>> found) {
         List<Fault> faults = new ArrayList<>(others);
         for (String volume : outdated) {
             String copy = "the local copy of volume " + volume;
-            if (states.stream().anyMatch(state -> state.volume().equals(volume) && ReplicaRules.isMissing(state))) {
+            if (missing.contains(volume)) {
                 // A disk that was never set up has not failed.
                 faults.removeIf(fault -> fault.name().equals(volume));
                 faults.add(Fault.Kind.OUTDATED.fails(volume, copy + " is missing, as after a reinstallation"));

@@ -26,6 +26,7 @@ import sfo.agent.rules.member.progress.ProgressMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.rules.readiness.MoveRules;
+import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.rules.saga.RepairRules;
 import sfo.agent.rules.saga.SagaRequest;
@@ -168,7 +169,10 @@ public final class HealthMachine {
         return OutdatedCopies.withFaults(
                 Stream.concat(found.stream(), unusable).toList(),
                 progress.outdated(),
-                replicas.states(),
+                replicas.states().stream()
+                        .filter(ReplicaRules::isMissing)
+                        .map(MirrorState::volume)
+                        .toList(),
                 progress::found);
     }
 
