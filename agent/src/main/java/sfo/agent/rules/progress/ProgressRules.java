@@ -70,7 +70,10 @@ public final class ProgressRules {
         if (order == Order.UNKNOWN) {
             return new Overwrite(order, Optional.of("it is not known yet whether the replica has newer writes"));
         }
-        if ((replica.sync() != Sync.SOLO && order != Order.AHEAD) || request.acceptLoss()) {
+        // A failed primary does not say whether it has written alone until it has stepped down.
+        boolean alone =
+                replica.sync() == Sync.SOLO || (replica.sync() == Sync.FAILED && replica.role() == Role.PRIMARY);
+        if ((!alone && order != Order.AHEAD) || request.acceptLoss()) {
             return new Overwrite(order, Optional.empty());
         }
         // Do not report diverged writes while this side is still primary. Unacknowledged held writes are disregarded

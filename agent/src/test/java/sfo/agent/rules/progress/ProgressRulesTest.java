@@ -100,6 +100,17 @@ class ProgressRulesTest {
     }
 
     @Test
+    void aFailedPrimaryIsNotOverwrittenBeforeItHasSteppedDown() {
+        var claim = Sample.claim(1, "a");
+        var failed =
+                new MirrorState("files", "tank", Role.PRIMARY, claim, Sync.FAILED, Optional.of(Sample.NOON), 0, "", "");
+        assertThat(ProgressRules.mayOverwrite(
+                                new OpenTarget("b", "files", TANK, claim, false, BRANCH), failed, Optional.empty())
+                        .refusal())
+                .isPresent();
+    }
+
+    @Test
     void aReplicaWithAnotherFileSystemIsAheadWhateverItsIndex() {
         var other = Optional.of(new BranchPoint("other", 98, 100));
         assertThat(ask(TANK, other, false, Sync.LOST, Optional.of(copy(3, false, Reading.READ, 3, false)))
