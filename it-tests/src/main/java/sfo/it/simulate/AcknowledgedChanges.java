@@ -16,9 +16,11 @@ final class AcknowledgedChanges {
     /** The definition that each one replaced in the journal of the appliance that made it. */
     private final Map<GroupDefinition, Optional<GroupDefinition>> parents = new HashMap<>();
 
+    private final Map<GroupDefinition, Set<String>> storedBy = new HashMap<>();
     private final Set<GroupDefinition> promised = new HashSet<>();
 
-    void onStored(Optional<GroupDefinition> before, GroupDefinition stored) {
+    void onStored(String appliance, Optional<GroupDefinition> before, GroupDefinition stored) {
+        storedBy.computeIfAbsent(stored, any -> new HashSet<>()).add(appliance);
         parents.putIfAbsent(stored, before);
     }
 
@@ -29,7 +31,11 @@ final class AcknowledgedChanges {
                 && !ReasonCode.CHANGE_NOT_REPLICATED.isIn(answer.reasons());
     }
 
+    /** Fails at once if a member could take over without the change, because few schedules go on to do that. */
     void onPromised(GroupDefinition definition) {
+        if (!storedBy.getOrDefault(definition, Set.of()).containsAll(definition.members())) {
+            throw new World.Violation("change", "a change is reported as done, and a member has not stored it");
+        }
         promised.add(definition);
     }
 

@@ -8,6 +8,7 @@ import sfo.agent.rules.member.Memory;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.Moment;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.OtherCopies;
@@ -20,6 +21,18 @@ final class HealthDefects {
         return seeing(input -> input instanceof Input.HealthChecked checked
                 ? new Input.HealthChecked(checked.term(), List.of())
                 : input);
+    }
+
+    static Rules mistakingHungDisksForDead() {
+        return seeing(input -> input instanceof Input.HealthChecked checked
+                ? new Input.HealthChecked(
+                        checked.term(),
+                        checked.faults().stream().map(HealthDefects::dead).toList())
+                : input);
+    }
+
+    private static Fault dead(Fault fault) {
+        return fault.kind() == Fault.Kind.DISK ? Fault.Kind.DISK.fails(fault.name(), fault.text()) : fault;
     }
 
     /** Reports a standalone volume as if its replica had every write. */

@@ -32,7 +32,6 @@ import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.Operation;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.failover.FailoverState;
-import sfo.agent.rules.member.handover.CessionState;
 import sfo.agent.rules.member.handover.GiverMemory;
 import sfo.agent.rules.member.handover.GiverState;
 import sfo.agent.rules.member.lease.LeaseMemory;
@@ -713,7 +712,7 @@ enum Mutation {
     /** Moves a group although too few voters respond to renew the receiver's lease. */
     MOVE_WITHOUT_A_MAJORITY(World.FIRST_WITH_ADMINISTRATOR, OperatorDefects.handingOverWithoutAMajority()),
     /** Reports a change as done, without a warning, although a member has not stored it. */
-    PROMISE_AN_UNREPLICATED_CHANGE(World.FIRST_WITH_MOVES, new Rules() {
+    PROMISE_AN_UNREPLICATED_CHANGE(World.FIRST_WITH_UNITS_AND_DRILLS, new Rules() {
         @Override
         Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
             Decision d = super.member(me, state, memory, now, input);
@@ -732,24 +731,8 @@ enum Mutation {
 
     /** Cedes a group to a standby that lacks writes. */
     CEDE_WITHOUT_PROOF(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.cedingWithoutProof()),
-    /** Cedes a group from a hung disk while the lease still lets clients in. */
-    CEDE_DURING_THE_LEASE(World.FIRST_WITH_HEALTH_FAULTS, new Rules() {
-        @Override
-        Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
-            if (memory.operation()
-                    .filter(o -> o.stage() instanceof CessionState.Isolating)
-                    .isEmpty()) {
-                return super.member(me, state, memory, now, input);
-            }
-            long earlier = now.nanos() - Timings.EXTENDED_LEASE.toNanos() / 4;
-            LeaseMemory expired = new LeaseMemory(memory.lease().activeHeardAt(), earlier, earlier);
-            Optional<Operation> waited = memory.operation()
-                    .map(o -> new Operation(
-                            o.requestId(), o.request(), earlier, earlier, o.waitingSinceWall(), o.saga(), o.stage()));
-            return super.member(
-                    me, state, with(memory, memory.replicas(), expired, memory.giver(), waited), now, input);
-        }
-    }),
+    /** Releases a DRBD volume whose disk hangs before it cedes the group, instead of letting the lease expire. */
+    RELEASE_A_HUNG_DISK_FIRST(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.mistakingHungDisksForDead()),
 
     /** Ignores health faults: neither repairs them nor hands the group over. */
     IGNORE_THE_HEALTH_PROBES(World.FIRST_WITH_HEALTH_FAULTS, HealthDefects.ignoringFaults()),

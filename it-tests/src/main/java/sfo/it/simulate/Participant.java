@@ -521,7 +521,7 @@ final class Participant {
             Optional<GroupDefinition> before = stored.definition();
             stored = stored.apply(event);
             if (event instanceof GroupEvent.Defined e) {
-                group.changes.onStored(before, e.definition());
+                group.changes.onStored(name, before, e.definition());
                 group.changed();
             }
         }

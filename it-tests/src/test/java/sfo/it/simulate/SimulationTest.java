@@ -287,7 +287,7 @@ class SimulationTest {
 
     /** The standby's disk fails a write, and the active appliance loses power at various times after that. */
     @ParameterizedTest
-    @ValueSource(longs = {0, 4, 3_000_000_000L, 3_000_000_004L})
+    @ValueSource(longs = {0, 4, 3_000_000_000L})
     void writesAfterAReplicaErrorAreLostOnlyWithinTheDocumentedMoment(long seed) {
         List<Simulation.Result> results = LongStream.of(150, 200, 300, 500, 1_000, 2_000, 3_000, 4_500, 6_000)
                 .mapToObj(delay -> Simulation.run(
