@@ -22,9 +22,19 @@ import sfo.protocol.model.Volume;
 record DrbdFailureHandler(DrbdVolume side, Volume volume) {
     private static final List<Path> SOCKET_TABLES = List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
 
-    /** The disconnect runs in the background, because it waits for the kernel thread that waits for this script. */
+    /**
+     * On DRBD 8.4 the script must never wait for drbdsetup. A command can hold the kernel's netlink lock while it waits for
+     * the thread that waits for this script. So the status comes from /proc, and the disconnect runs in the background.
+     */
     private static final String SCRIPT = """
-            status() { drbdsetup events2 --now "$resource"; }
+            status() {
+                while read -r number cs ro ds flags; do
+                    case $number$cs in version:9*) drbdsetup events2 --now "$resource" ;; esac
+                    [ "$number" = "$minor:" ] || continue
+                    echo "resource name:$resource role:${ro#ro:} connection:${cs#cs:} peer-disk:${ds#*/}"
+                    case $cs/${flags##* } in cs:Connected/*) ;; */s*) echo " suspended:fencing" ;; esac
+                done <"$driver"
+            }
             mark() { echo "$2" >"$1" && sync "$1" "${1%/*}"; }
             same_link() {
                 [ -s "$link" ] || return
@@ -57,6 +67,8 @@ record DrbdFailureHandler(DrbdVolume side, Volume volume) {
                 side.files().handlerFile(volume),
                 "# Written by simple-failover. DRBD runs this when the disk fails.\n"
                         + assignment("resource", DrbdVolume.resource(volume))
+                        + assignment("minor", volume.managedDrbd().orElseThrow().minor())
+                        + assignment("driver", side.files().driver())
                         + assignment("link", side.files().linkFile(volume))
                         + assignment(
                                 "detached", side.marker(Marker.DETACHED).file().toAbsolutePath())

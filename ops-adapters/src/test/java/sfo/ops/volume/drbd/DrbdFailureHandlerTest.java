@@ -8,6 +8,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -20,6 +21,7 @@ import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.drbd.kernel.DrbdEvents;
 import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.state.RecordFile;
+import sfo.protocol.model.ManagedDrbd;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
 
@@ -33,18 +35,25 @@ class DrbdFailureHandlerTest {
             exists peer-device name:sfo-g1.tank replication:Established peer-disk:%s
             """;
 
-    /** A freeze lasts for one reading of the status, as when DRBD ends it by itself. */
+    private static final String PROC = """
+            version: 8.4.11 (api:1/proto:86-101)
+            10: cs:Connected ro:Secondary/Primary ds:UpToDate/UpToDate C r-----
+            100: cs:%s ro:%s/Secondary ds:Failed/%s C %s-----
+            """;
+
+    /** A freeze ends at the script's first pause, as when DRBD ends it by itself. */
     private static final String RUN = """
             cd "$0"
-            printf '#!/bin/sh\\ncat status; sed -i s/suspended:fencing/suspended:no/ status' >drbdsetup
-            printf '#!/bin/sh\\ntouch cut; sed -i "s/connection:[A-Za-z]*/connection:StandAlone/" status' >drbdadm
-            chmod +x drbdsetup drbdadm
+            echo 'touch asked; cat status' >drbdsetup
+            printf %s 'touch cut; sed -i -E "s/(connection|cs):[A-Za-z]*/\\1:StandAlone/" status driver' >drbdadm
+            echo 'sed -i "s/suspended:fencing/suspended:no/; s/ s-/ r-/" status driver' >sleep
+            chmod +x drbdsetup drbdadm sleep
             # The pipe stays open until the script's background job has ended.
             PATH=$PWD:$PATH sh "$1" 3>&1 | cat
             """;
 
     @TempDir
-    Path root;
+    Path folder;
 
     @ParameterizedTest
     @CsvSource({
@@ -64,6 +73,26 @@ class DrbdFailureHandlerTest {
             Marker marker,
             boolean cut)
             throws Exception {
+        for (boolean version9 : List.of(false, true)) {
+            Path root = Files.createDirectory(folder.resolve(version9 ? "9" : "8"));
+            Files.writeString(
+                    root.resolve("driver"),
+                    version9
+                            ? "version: 9.2.0\n"
+                            : PROC.formatted(connection, role, peerDisk, suspended.equals("no") ? "r" : "s"));
+            Files.writeString(
+                    root.resolve("status"), STATUS.formatted(role, suspended, connection, "Failed", peerDisk));
+            assertThat(runHandler(root, sameLink))
+                    .containsExactlyElementsOf(Stream.ofNullable(marker).toList());
+            assertThat(Files.exists(root.resolve("cut"))).isEqualTo(cut);
+            assertThat(Files.exists(root.resolve("asked")))
+                    .as("drbdsetup deadlocks on DRBD 8.4")
+                    .isEqualTo(version9);
+        }
+    }
+
+    /** Returns the markers that the script has set. */
+    private static List<Marker> runHandler(Path root, boolean sameLink) throws Exception {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         try (ServerSocket server = new ServerSocket(0, 5, loopback);
                 Socket link = new Socket(loopback, server.getLocalPort())) {
@@ -74,14 +103,11 @@ class DrbdFailureHandlerTest {
                     exec, new RecordFile("g1", "tank", root), DiskIdFile.of(root, "g1", "tank"), Optional.of(files));
             DrbdFailureHandler handler = new DrbdFailureHandler(side, volume);
             handler.publish();
-            String equal = STATUS.formatted(role, "no", "Connected", "UpToDate", "UpToDate");
+            String equal = STATUS.formatted("Primary", "no", "Connected", "UpToDate", "UpToDate");
             handler.follow(DrbdEvents.parse(equal).orElseThrow(), handler.sockets());
             if (!sameLink) {
                 link.shutdownOutput();
             }
-
-            Files.writeString(
-                    root.resolve("status"), STATUS.formatted(role, suspended, connection, "Failed", peerDisk));
             exec.need(
                     Call.within(Duration.ofSeconds(60)),
                     "sh",
@@ -90,20 +116,21 @@ class DrbdFailureHandlerTest {
                     root.toString(),
                     files.handlerFile(volume).toString());
 
-            assertThat(Stream.of(Marker.values()).filter(it -> side.marker(it).isSet()))
-                    .containsExactlyElementsOf(Stream.ofNullable(marker).toList());
-            assertThat(Files.exists(root.resolve("cut"))).isEqualTo(cut);
+            return Stream.of(Marker.values())
+                    .filter(it -> side.marker(it).isSet())
+                    .toList();
         }
     }
 
     private static Volume volumeOn(int port) {
         return new Volume(
-                "tank",
-                64 << 20,
-                Volume.FileSystem.EXT4,
-                Volume.Mode.SYNCHRONOUS,
-                Volume.LinkLoss.SOLO,
-                port,
-                Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"));
+                        "tank",
+                        64 << 20,
+                        Volume.FileSystem.EXT4,
+                        Volume.Mode.SYNCHRONOUS,
+                        Volume.LinkLoss.SOLO,
+                        port,
+                        Map.of("a", "drbd:sfo-g1.tank", "b", "drbd:sfo-g1.tank"))
+                .withManagedDrbd(Optional.of(new ManagedDrbd("1", 100, Map.of("a", "/dev/sdb", "b", "/dev/sdb"))));
     }
 }
