@@ -268,7 +268,7 @@ class DrbdDisksIT extends Scenario {
         failSuperblock();
         lan().heal();
         awaitKernelMessage("Resync aborted");
-        Wait.until("the link is cut", () -> a.output("drbdadm", "cstate", RESOURCE), it -> it.contains("StandAlone"));
+        Wait.until("the link is cut", () -> a.output("cat", "/proc/drbd"), it -> it.contains("cs:StandAlone"));
         printHandlerLog();
         a.sh("! dd if=/dev/zero of=" + TANK + "/lost count=1 conv=fsync");
         cluster.members().forEach(member -> member.sh("dmesg --clear"));
