@@ -1,5 +1,4 @@
 package sfo.it.kernel;
-import sfo.it.cluster.machine.LeaseModules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +9,7 @@ import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.host.Health;
+import sfo.it.cluster.machine.LeaseModules;
 import sfo.testing.LongTest;
 
 /** With a lease and the replica vote, the standby takes over from a hung disk, which is never detached by force. */
@@ -21,7 +21,10 @@ class HungDrbdDiskIT extends Scenario {
 
     @Test
     void theStandbyTakesOverAndTheApplianceRejoins() {
-        serve(Machines.withDisks(32).nodes("a", "b", Cluster.WITNESS).group("--lease 5").beforeStart(LeaseModules::install));
+        serve(Machines.withDisks(32)
+                .nodes("a", "b", Cluster.WITNESS)
+                .group("--lease 5")
+                .beforeStart(LeaseModules::install));
         a.sfo.must("cdp create demo/tank --engine drbd"
                 + Machines.backings(cluster, a.disk().device()));
         a.sfo.must("group set demo --auto-failover on");

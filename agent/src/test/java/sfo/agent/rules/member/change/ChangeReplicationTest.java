@@ -7,7 +7,6 @@ import static sfo.agent.rules.member.Voting.B2;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,12 +24,15 @@ import sfo.protocol.peer.GroupMessage;
 /** Appliance a adds a unit to a group of two. */
 class ChangeReplicationTest {
     private static final GroupDefinition GROUP = Voting.group(Voting.NONE);
-    private static final UnaryOperator<GroupDefinition> ADD_UNIT = group -> group.withUnits(List.of("db.service"));
 
     private final OneMember a = OneMember.serving("a", GROUP, A1);
 
+    private static GroupDefinition addUnit(GroupDefinition group) {
+        return group.withUnits(List.of("db.service"));
+    }
+
     private OneMember change() {
-        return a.wants(new OperatorRequest.Change(ADD_UNIT, "added", OneMember.ROOT))
+        return a.wants(new OperatorRequest.Change(ChangeReplicationTest::addUnit, "added", OneMember.ROOT))
                 .adjusted("files-1", "");
     }
 
@@ -113,7 +115,7 @@ class ChangeReplicationTest {
     @Test
     void reportsNothingIfTheChangeHasArrivedUnconfirmed() {
         change();
-        returnTo(ADD_UNIT.apply(GROUP).withMaintenance("a", true));
+        returnTo(addUnit(GROUP).withMaintenance("a", true));
 
         assertThat(findings()).isEmpty();
     }
