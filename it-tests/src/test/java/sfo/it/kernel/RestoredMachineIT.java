@@ -158,7 +158,7 @@ class RestoredMachineIT extends Scenario {
         awaitProtected(a);
         Backup ofActive = new Backup(a);
         writeOn(a, witness);
-        List.of(witness, a, b).forEach(Node::cutPower);
+        List.of(witness, b).forEach(Node::cutPower);
         ofActive.restoreMachine();
         cluster.start();
         b.sfo.awaitServing();
@@ -168,7 +168,7 @@ class RestoredMachineIT extends Scenario {
         awaitProtected(b);
         Backup ofStandby = new Backup(a);
         writeOn(b, witness);
-        List.of(witness, b, a).forEach(Node::cutPower);
+        List.of(witness, b).forEach(Node::cutPower);
         ofStandby.restoreMachine();
         witness.start();
         a.start();
