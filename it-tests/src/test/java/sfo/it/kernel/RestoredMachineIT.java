@@ -15,6 +15,7 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.Shell;
 import sfo.it.cluster.Status;
+import sfo.it.cluster.host.HostStorage;
 import sfo.it.cluster.machine.FenceDevices;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Engine;
@@ -59,10 +60,27 @@ class RestoredMachineIT extends Scenario {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"xfs", "btrfs", "zfs"})
-    void aRestoredDiskIsRecognisedOnEveryFileSystem(String fileSystem) {
+    @ValueSource(strings = {"xfs", "btrfs"})
+    void aRestoredDiskIsRecognised(String fileSystem) {
         serve(on(Engine.BUILTIN).disks(320).volume("--size 310M --fs " + fileSystem));
         yieldsAfter(a, new Backup(a)::restoreDisk);
+    }
+
+    @Test
+    void aRestoredPoolIsRecognised() {
+        create(on(Engine.BUILTIN).disks(160).volume("--size 150M --fs zfs").tools("zfs-fuse", "zpool", "zfs", "zdb"));
+        cluster.nodes().forEach(RestoredMachineIT::bootWithZfs);
+        cluster.serve();
+        Backup backup = new Backup(a);
+        yieldsAfter(a, () -> {
+            backup.restoreDisk();
+            bootWithZfs(a);
+        });
+    }
+
+    private static void bootWithZfs(Node node) {
+        node.boot();
+        HostStorage.startZfs(node);
     }
 
     private void restoresAPair(Engine engine) {
