@@ -418,9 +418,13 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
         listeners.forEach(listener -> listener.accept(names[0], names[1]));
     }
 
-    /** The kernel reports the result as an event. */
-    private static void retryDisk(DrbdVolume side, Volume volume) {
+    /**
+     * The kernel reports the result as an event. A former primary's disk is tried when a primary asks for it, so its
+     * attempt must not be used up here.
+     */
+    private static void retryDisk(DrbdVolume side, Volume volume) throws HostException {
         if (side.isRetryDue()
+                && side.file.need().role() == Role.SECONDARY
                 && side.reported
                         .filter(now -> now.isDetached() && !now.isPrimary())
                         .isPresent()) {
