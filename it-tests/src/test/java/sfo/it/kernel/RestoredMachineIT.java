@@ -36,11 +36,20 @@ class RestoredMachineIT extends Scenario {
     @Test
     void aPairOnTheBuiltinMirror() {
         restoresAPair(Engine.BUILTIN);
+        goesBackInTimeOnRequest(b);
+        keepsTheNewerReplicaOfAnOwnerThatResumedAlone(b);
     }
 
     @Test
     void aPairOnDrbd() {
         restoresAPair(Engine.DRBD);
+    }
+
+    @Test
+    void goingBackInTimeOnDrbd() {
+        serve(on(Engine.DRBD));
+        goesBackInTimeOnRequest(a);
+        keepsTheNewerReplicaOfAnOwnerThatResumedAlone(a);
     }
 
     @Test
@@ -72,6 +81,8 @@ class RestoredMachineIT extends Scenario {
         cluster.nodes().forEach(RestoredMachineIT::bootWithZfs);
         cluster.serve();
         Backup backup = new Backup(a);
+        // zfs-fuse commits far less often than OpenZFS. Changing a property forces a commit.
+        a.spawn("while zfs set test:second=$(date +%s) demo.tank; do sleep 1; done");
         yieldsAfter(a, () -> {
             backup.restoreDisk();
             bootWithZfs(a);
@@ -89,8 +100,6 @@ class RestoredMachineIT extends Scenario {
         yieldsAfter(a, new Backup(a)::restoreMachine);
         resyncsARestoredStandby(b);
         yieldsAfterAReinstallation(a);
-        goesBackInTimeOnRequest(b);
-        keepsTheNewerReplicaOfAnOwnerThatResumedAlone(b);
     }
 
     private void yieldsAfter(Node active, Runnable restore) {
