@@ -33,12 +33,12 @@ class MirrorTest extends Sandbox {
         client.awaitWrites(50);
 
         pair.a.kill(volume);
+        until("the client sees the kill", () -> !client.error().isEmpty());
         int acknowledged = client.finish();
         pair.a.unmount(volume, FIRST);
         pair.b.promote(volume, SECOND);
         pair.b.mount(volume, SECOND);
 
-        assertThat(client.error()).as("the client saw the kill").isNotEmpty();
         assertThat(RecordWriter.missing(pair.b.point().resolve("data/records"), acknowledged))
                 .isEmpty();
     }

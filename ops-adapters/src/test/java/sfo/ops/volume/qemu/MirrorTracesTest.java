@@ -4,11 +4,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static sfo.ops.Samples.GROUP;
 import static sfo.ops.Samples.claim;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -40,10 +47,11 @@ class MirrorTracesTest extends Sandbox {
     private static final int PIECE = 20;
 
     private final SimulatedDisk disk = simulatedDisk(BYTES);
-    private final Map<String, String> backing = Map.of("b", disk.attachDevice(argv -> argv));
+    private final String device = disk.attachDevice(argv -> argv);
     private final MirrorPair pair = new MirrorPair(this);
 
     private Claim claim = claim(1, "a");
+    private boolean hasFailed;
     private @Nullable Target offer;
     private CompletableFuture<Boolean> write = CompletableFuture.completedFuture(true);
 
@@ -57,7 +65,7 @@ class MirrorTracesTest extends Sandbox {
                 trace.setup().equals("ASYNCHRONOUS") ? Mode.ASYNCHRONOUS : Mode.SYNCHRONOUS,
                 trace.setup().equals("BLOCK") ? LinkLoss.BLOCK : LinkLoss.SOLO,
                 Samples.MIRROR_PORT,
-                backing);
+                Map.of("b", device));
         pair.b.mirror.create(GROUP, volume, call());
         pair.a.format(volume, claim);
         pair.a.mirror.serves(GROUP, volume, call());
@@ -67,13 +75,10 @@ class MirrorTracesTest extends Sandbox {
         for (MirrorTrace.Step step : trace.steps()) {
             perform(step.action(), step.appliance().equals("a") ? pair.a : pair.b, volume);
             try {
-                until(() -> state(volume).equals(step.state()));
-                Invariants.holdsFor(
-                        Duration.ofMillis(300),
-                        "the state lasts",
-                        () -> state(volume).equals(step.state()));
-            } catch (AssertionError e) {
-                throw new AssertionError("expected " + step + ", but the state is " + state(volume), e);
+                until(() -> state().equals(step.state()));
+                Invariants.holdsFor(Duration.ofMillis(300), "the state lasts", () -> state().equals(step.state()));
+            } catch (AssertionError | ConditionTimeoutException e) {
+                throw new AssertionError("expected " + step + ", but the state is " + state(), e);
             }
         }
     }
@@ -82,7 +87,10 @@ class MirrorTracesTest extends Sandbox {
         Appliance peer = it.name.equals("a") ? pair.b : pair.a;
         switch (action) {
             case "write" -> write = CompletableFuture.supplyAsync(() -> writes(it), work -> new Thread(work).start());
-            case "fail disk" -> disk.failWrites();
+            case "fail disk" -> {
+                hasFailed = true;
+                disk.failWrites();
+            }
             case "repair disk" -> disk.repair();
             case "stop agent" -> it.mirror.close();
             case "start agent" -> it.restartAgent();
@@ -120,13 +128,15 @@ class MirrorTracesTest extends Sandbox {
                 .ok();
     }
 
-    private String state(Volume volume) throws HostException {
+    private String state() throws HostException, IOException {
+        // Look at the write first, so that the rest is not older than it.
+        String written = !write.isDone() ? "waiting" : write.join() ? "done" : "failed";
         MirrorRecord a = record(pair.a);
         MirrorRecord b = record(pair.b);
-        boolean equal = pair.a
-                .mirror
-                .sums(GROUP, volume, PIECE, 1, call())
-                .equals(pair.b.mirror.sums(GROUP, volume, PIECE, 1, call()));
+        // The page cache of b's device can hold a write that the disk has failed.
+        boolean equal = hasFailed
+                ? Arrays.equals(piece(pair.image("a")), piece(disk.platter()))
+                : sums(pair.a, b.volume()).equals(sums(pair.b, b.volume()));
         String base = Stream.of(a, b)
                 .filter(record -> record.role() == Role.SECONDARY)
                 .flatMap(record -> record.target().flatMap(ExportName::base).stream())
@@ -134,12 +144,18 @@ class MirrorTracesTest extends Sandbox {
                 .findFirst()
                 .orElse("none");
         return String.join(
-                " ",
-                a.role() + "/" + a.sync(),
-                b.role() + "/" + b.sync(),
-                equal ? "equal" : "differ",
-                !write.isDone() ? "waiting" : write.join() ? "done" : "failed",
-                base);
+                " ", a.role() + "/" + a.sync(), b.role() + "/" + b.sync(), equal ? "equal" : "differ", written, base);
+    }
+
+    private static List<Long> sums(Appliance it, Volume volume) throws HostException {
+        return it.mirror.sums(GROUP, volume, PIECE, 1, call());
+    }
+
+    private static byte[] piece(Path image) throws IOException {
+        try (InputStream in = Files.newInputStream(image)) {
+            in.skipNBytes((long) PIECE << 20);
+            return in.readNBytes(4096);
+        }
     }
 
     /** Reads the file, so that the record of a stopped agent stays as it is. */
