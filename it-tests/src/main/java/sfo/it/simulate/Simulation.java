@@ -286,7 +286,9 @@ final class Simulation {
             case POWER_ON -> node.powerOn();
             case LOSE_JOURNAL -> node.loseJournal();
             case BACK_UP -> participant.group.restores.backUp(participant);
-            case RESTORE -> participant.group.restores.restore(participant, Restores.Part.values()[action.number()]);
+            case RESTORE ->
+                participant.group.restores.restore(
+                        participant, List.of(Restores.Part.values()).get(action.number()));
             case KILL_AGENT -> node.killAgent();
             case STOP_AGENT -> node.stop(Stopping.AGENT);
             case SHUT_DOWN -> node.stop(Stopping.SYSTEM);

@@ -69,7 +69,7 @@ public record ClientError(Protocol protocol, String message, Duration waited, Du
             // is only sure to find a server that is back within 7 s.
             case SMB -> Optional.of(Duration.ofSeconds(10 - 3));
             // open-iscsi, iscsid.conf: node.session.timeo.replacement_timeout.
-            case ISCSI -> Optional.of(Duration.ofSeconds(120));
+            case ISCSI -> Optional.of(Duration.ofMinutes(2));
         };
     }
 

@@ -139,8 +139,9 @@ class ProgressMachineTest {
         boot(b, stored(b));
         read(b.on(mirror(Role.SECONDARY, Sync.LOST)), 212);
         assertThat(b.memory.progress().known().volumes()).containsEntry("tank", at(200));
-        assertThat(b.memory.progress().copies().get("tank").facts().acknowledged())
-                .contains(at(200));
+        assertThat(b.memory.progress().copies().values())
+                .extracting(copy -> copy.facts().acknowledged())
+                .containsExactly(Optional.of(at(200)));
     }
 
     @Test
