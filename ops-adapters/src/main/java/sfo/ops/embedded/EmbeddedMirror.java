@@ -21,10 +21,12 @@ import sfo.ops.faults.Faults;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState;
+import sfo.protocol.model.MirrorState.Hold;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
+import sfo.protocol.model.Volume.LinkLoss;
 import sfo.protocol.plan.Resource;
 
 /** Mirrors one directory to another, always synchronously. A target's host is the appliance's name. */
@@ -92,16 +94,39 @@ final class EmbeddedMirror implements Mirror {
             Running running = volumes.running(id);
             String link = running.peer().isEmpty() ? running.export() : running.export() + " with " + running.peer();
             String kept = entry.kept().isEmpty() ? "" : " split-brain copy in " + entry.kept();
+            Hold hold = volumes.holds().state(id, running.role(), entry.sync());
             return new MirrorState(
-                    group,
-                    volume.name(),
-                    running.role(),
-                    entry.claim(),
-                    entry.sync(),
-                    entry.since(),
-                    0,
-                    running.export(),
-                    (link + kept).strip());
+                            group,
+                            volume.name(),
+                            running.role(),
+                            entry.claim(),
+                            entry.sync(),
+                            entry.since(),
+                            0,
+                            hold == Hold.WAITING ? volumes.holds().link(id).orElse("") : running.export(),
+                            (link + kept).strip())
+                    .withHold(hold);
+        });
+    }
+
+    @Override
+    public void holdUntilReleased(String group, Volume volume, boolean hold) throws HostException {
+        host.change(() -> volumes.holds().arm(new VolumeId(group, volume.name()), hold));
+    }
+
+    /** Held writes have failed here, so a primary whose writes would be discarded stays blocked. */
+    @Override
+    public void releaseWrites(String group, Volume volume, String link, boolean discardable, Call call)
+            throws HostException {
+        VolumeId id = new VolumeId(group, volume.name());
+        host.change(() -> {
+            Entry entry = volumes.settle(id);
+            if (volumes.holds().link(id).equals(Optional.of(link))) {
+                if (entry.sync() == Sync.BLOCKED && entry.onLinkLoss() != LinkLoss.BLOCK && !discardable) {
+                    volumes.record(id, entry.with(Sync.SOLO, entry.since()));
+                }
+                volumes.holds().release(id);
+            }
         });
     }
 
@@ -257,6 +282,7 @@ final class EmbeddedMirror implements Mirror {
         // Write the record first. If the steps below are interrupted, the mirror has no connection and becomes SOLO.
         volumes.record(
                 id, equal ? entry.with(Sync.REPLICATING) : entry.withoutBefore().with(Sync.SYNCING));
+        volumes.holds().onConnected(id, target.export());
         long boot = world.power(host.appliance()).boot();
         theirs.runs(id, new Running(Role.SECONDARY, claim, target.export(), host.appliance(), boot, Optional.empty()));
         long peerBoot = world.power(target.host()).boot();
@@ -272,7 +298,7 @@ final class EmbeddedMirror implements Mirror {
         });
     }
 
-    /** Ends the mirror cleanly: tells the secondary that it has every write, and makes the primary SOLO. */
+    /** Ends the mirror cleanly: tells the secondary that it has every write, and leaves the primary alone. */
     static void endInOrder(VolumeId id, EmbeddedHost host, Volumes volumes) throws IOException {
         Entry entry = volumes.settle(id);
         Running running = volumes.running(id);
@@ -285,7 +311,7 @@ final class EmbeddedMirror implements Mirror {
             theirs.runs(
                     id, new Running(there.role(), there.claim(), there.export(), "", 0, Optional.of(Instant.now())));
         }
-        volumes.record(id, entry.with(Sync.SOLO));
+        volumes.record(id, entry.with(volumes.keepsHold(id, entry) ? Sync.BLOCKED : Sync.SOLO));
         volumes.runs(id, running.disconnected());
     }
 

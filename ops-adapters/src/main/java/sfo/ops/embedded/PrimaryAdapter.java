@@ -94,6 +94,7 @@ final class PrimaryAdapter implements Adapter<Resource.PrimaryVolume> {
                             resource.volume().onLinkLoss(),
                             entry.kept()));
             if (!primary) {
+                volumes.holds().release(id);
                 volumes.runs(id, new Running(Role.PRIMARY, claim, "", "", 0, Optional.empty()));
             }
         });

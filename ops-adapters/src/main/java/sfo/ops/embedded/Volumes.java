@@ -85,6 +85,10 @@ final class Volumes {
         this.appliance = appliance;
     }
 
+    WriteHolds holds() {
+        return new WriteHolds(world, appliance);
+    }
+
     Path folder(VolumeId id) {
         return world.appliance(appliance).resolve("volumes").resolve(id.group()).resolve(id.volume());
     }
@@ -157,7 +161,7 @@ final class Volumes {
                 return entry;
             }
             Running running = running(id);
-            Entry settled = settled(entry, running);
+            Entry settled = settled(entry, running, keepsHold(id, entry));
             record(id, settled);
             runs(id, running.disconnected());
             return settled;
@@ -172,9 +176,17 @@ final class Volumes {
         return depends && !connected(id, running);
     }
 
-    private static Entry settled(Entry entry, Running running) {
+    /** Call when a primary's link ends. A link that was still resyncing has no writes to hold. */
+    boolean keepsHold(VolumeId id, Entry entry) throws IOException {
+        if (entry.sync() != Sync.REPLICATING) {
+            holds().release(id);
+        }
+        return holds().link(id).isPresent();
+    }
+
+    private static Entry settled(Entry entry, Running running, boolean held) {
         if (running.role() == Role.PRIMARY) {
-            Sync alone = entry.onLinkLoss() == LinkLoss.BLOCK ? Sync.BLOCKED : Sync.SOLO;
+            Sync alone = held || entry.onLinkLoss() == LinkLoss.BLOCK ? Sync.BLOCKED : Sync.SOLO;
             return entry.sync() == Sync.SYNCING ? entry.with(alone, entry.since()) : entry.with(alone);
         }
         // After a reboot, the time of the link loss is unknown, so assume the earliest.
@@ -194,7 +206,7 @@ final class Volumes {
             }
             if (entry.sync() == Sync.BLOCKED) {
                 throw new IOException(id + " is blocking writes on " + appliance
-                        + " until its mirror reconnects: its policy does not allow standalone operation");
+                        + " until its mirror reconnects or it is allowed to continue standalone");
             }
             if (byClient && !entry.written()) {
                 record(id, entry.writtenTo());

@@ -18,6 +18,7 @@ import static sfo.ops.embedded.EmbeddedPair.state;
 import static sfo.ops.embedded.EmbeddedPair.sync;
 import static sfo.ops.embedded.EmbeddedPair.volume;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.MirrorState.Hold;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
@@ -92,6 +94,27 @@ class EmbeddedMirrorTest {
                 .hasMessageContaining("is blocking writes on a");
         assertThat(sync(pair.a)).isEqualTo(Sync.BLOCKED);
         assertThat(Files.readString(file("a"))).isEqualTo("first");
+    }
+
+    @Test
+    void aPrimaryHoldsWritesUntilItsLostLinkIsReleased() throws Exception {
+        pair.a.mirror().holdUntilReleased(GROUP, volume(), true);
+        assertThat(state(pair.a).hold()).contains(Hold.STALE);
+        pair.a.mirror().disconnect(GROUP, volume(), call());
+        pair.mirror(pair.a, pair.b, A1);
+        assertThat(state(pair.a).hold()).contains(Hold.ON);
+        String link = state(pair.a).link();
+
+        pair.world.cutLink("a", "b");
+        pair.a.mirror().releaseWrites(GROUP, volume(), "an earlier link", false, call());
+        assertThat(state(pair.a).hold()).contains(Hold.WAITING);
+        assertThat(state(pair.a).link()).isEqualTo(link);
+        assertThatThrownBy(() -> pair.handle().write(0, bytes("alone"))).isInstanceOf(IOException.class);
+        assertThat(Files.readString(file("a"))).isEqualTo("first");
+
+        pair.a.mirror().releaseWrites(GROUP, volume(), link, false, call());
+        pair.handle().write(0, bytes("alone"));
+        assertThat(sync(pair.a)).isEqualTo(Sync.SOLO);
     }
 
     @Test
