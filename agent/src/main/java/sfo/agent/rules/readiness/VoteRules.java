@@ -61,7 +61,8 @@ public final class VoteRules {
         return ReasonCode.AUTO_FAILOVER_UNAVAILABLE.warns(
                 "no automatic failover starts, because the group does not use the replica vote",
                 "the vote needs "
-                        + against(group).orElse("every voter to respond once, with version 0.2.0 or later")
+                        + against(group)
+                                .orElse("a majority of the voters to respond, and version 0.2.0 or later on each")
                         + "; to check the voters, run: sfo members");
     }
 

@@ -198,7 +198,7 @@ public final class ReplicaVote {
 
     /**
      * Whether to use the replica vote. It starts once every voter has reported support for it, and continues if a voter
-     * later falls silent.
+     * later falls silent. Automatic failover needs the vote, so a majority is then enough to start it.
      */
     private boolean shouldEnforce() {
         boolean able = VoteRules.against(context.definition()).isEmpty()
@@ -206,7 +206,11 @@ public final class ReplicaVote {
                 && context.otherVoters().stream()
                         .flatMap(voter -> liveness.heartbeat(voter).stream())
                         .allMatch(beat -> beat.replicas().isPresent());
-        return able && (record().enforced() || liveness.selfAnd(beat -> true).containsAll(context.otherVoters()));
+        Set<String> heard = liveness.selfAnd(beat -> true);
+        boolean starts = context.definition().autoFailover().isPresent()
+                ? GroupRules.isMajority(context.definition(), heard)
+                : heard.containsAll(context.otherVoters());
+        return able && (record().enforced() || starts);
     }
 
     private boolean isProtected(MirrorState primary) {
