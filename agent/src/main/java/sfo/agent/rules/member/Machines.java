@@ -90,7 +90,7 @@ final class Machines {
         cession = new Cession(context, liveness, replicas, lease, health, claims, election, sagas);
         preparation = new HandoverPreparation(context, liveness, replicas, health, sagas, standby, cession);
         giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, claims, election);
-        receiver = new HandoverReceiver(context, memory.receiver(), lease, claims, sagas);
+        receiver = new HandoverReceiver(context, memory.receiver(), liveness, progress, lease, claims, sagas);
         preflight = new Preflight(context, liveness, replicas, progress, lease, health, giver, election);
         automatic = new AutomaticFailover(context, liveness, replicas, progress, lease, resume);
         failover = new FailoverMachine(context, liveness, lease, claims, election, sagas, preflight, automatic);

@@ -9,6 +9,8 @@ import sfo.agent.rules.group.GroupState;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.election.Claims;
 import sfo.agent.rules.member.lease.LeaseMachine;
+import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.progress.ProgressMachine;
 import sfo.agent.rules.member.serving.Sagas;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.agent.rules.saga.SagaState;
@@ -29,15 +31,25 @@ public final class HandoverReceiver {
     private static final Duration GIVER_CLOSES = Duration.ofMillis(100);
 
     private final DecisionContext context;
+    private final LivenessMachine liveness;
+    private final ProgressMachine progress;
     private final LeaseMachine lease;
     private final Claims claims;
     private final Sagas sagas;
     private ReceiverMemory memory;
 
     public HandoverReceiver(
-            DecisionContext context, ReceiverMemory memory, LeaseMachine lease, Claims claims, Sagas sagas) {
+            DecisionContext context,
+            ReceiverMemory memory,
+            LivenessMachine liveness,
+            ProgressMachine progress,
+            LeaseMachine lease,
+            Claims claims,
+            Sagas sagas) {
         this.context = context;
         this.memory = memory;
+        this.liveness = liveness;
+        this.progress = progress;
         this.lease = lease;
         this.claims = claims;
         this.sagas = sagas;
@@ -92,7 +104,13 @@ public final class HandoverReceiver {
                     context.journal().openOperation().orElseThrow(), new SagaRequest.MayOpen(validUntil.get()));
             lease.onPermitExtended(validUntil.get());
         } else if (validUntil.isPresent() && !context.isPast(validUntil.get()) && canAccept(permit.claim())) {
-            return Optional.of(start(permit, validUntil.get()));
+            if (hasCurrentCopies(permit)) {
+                return Optional.of(start(permit, validUntil.get()));
+            }
+            refuse(
+                    permit.from(),
+                    permit.claim(),
+                    "the replicas on " + context.self() + " are not known to have every acknowledged write");
         } else if (hasServedBeforeReboot(permit.claim())) {
             // Report that the permit was used. Until the giver learns that, the voters will not confirm a resume here.
             context.send(permit.from(), new GroupMessage.Opened(context.self(), context.group(), permit.claim()));
@@ -103,6 +121,17 @@ public final class HandoverReceiver {
                     "the handover permit reached " + context.self() + " too late or was a duplicate");
         }
         return Optional.empty();
+    }
+
+    /**
+     * The giver checked the replicas before it released the group, but this appliance may have been restored since. The
+     * giver's heartbeat says how far they must be (I4).
+     */
+    private boolean hasCurrentCopies(GroupMessage.Permit permit) {
+        return permit.definition().mirroredVolumes().isEmpty()
+                || (context.exists()
+                        && liveness.heartbeat(permit.from()).isPresent()
+                        && progress.unproved().isEmpty());
     }
 
     private String start(GroupMessage.Permit permit, long validUntil) {

@@ -338,6 +338,15 @@ public final class ProgressMachine {
         return memory().volumes(Currency.PENDING, Currency.BEHIND, Currency.UNKNOWN);
     }
 
+    /** The part of {@link #notCurrent} that this agent has not seen being written, and that may have been restored. */
+    public List<String> unproved() {
+        return notCurrent().stream()
+                .filter(volume -> Optional.ofNullable(copies.get(volume))
+                        .filter(copy -> !copy.facts().watched())
+                        .isPresent())
+                .toList();
+    }
+
     /** See {@link ProgressMemory#outdated}. */
     public List<String> outdated() {
         return memory().outdated(replicas.states());
