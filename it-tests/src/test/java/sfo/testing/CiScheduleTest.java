@@ -45,6 +45,14 @@ class CiScheduleTest {
         assertThat(outcomes("recommended")).isEqualTo("FAILED");
     }
 
+    @Test
+    void theDeadlineDoesNotStopAFixedStep() throws Exception {
+        Exec.Output run = run(900, 1, "recommended) sleep 2");
+
+        assertThat(run.exit()).as("%s", run).isZero();
+        assertThat(outcomes("recommended")).isEqualTo("passed");
+    }
+
     /** @param steps the cases of a shell's case statement on the step's name. Other steps pass */
     private Exec.Output run(int sliceSeconds, int deadline, String steps) throws Exception {
         return new Exec()
