@@ -5,7 +5,9 @@ import static sfo.it.cluster.client.ClientError.Event.FAILOVER;
 import static sfo.it.cluster.client.ClientError.Event.HANDOVER;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import sfo.it.cluster.ClusterSpec;
@@ -65,6 +67,13 @@ class RecommendedSetupIT extends Scenario {
             writers.awaitChanges();
             lan().heal();
         });
+        // An alert that is still firing is not sent again.
+        for (Node voter : List.of(b, cluster.node("w"))) {
+            Wait.until(
+                    "the alerts about the isolation have cleared",
+                    () -> voter.sfo.run("alert list").json().findValuesAsText("kind"),
+                    kinds -> !kinds.contains("APPLIANCE_DOWN"));
+        }
         survive("a power cut of a", FAILOVER, b, pings, () -> cutPowerOfHome(chat));
         survive("an undo on the dashboard", HANDOVER, a, pings, () -> {
             b.sfo.awaitDryRun("undo g1");
@@ -112,8 +121,18 @@ class RecommendedSetupIT extends Scenario {
         Wait.until(
                 "b and w report the failure",
                 () -> chat.webhooks().substring(earlier),
-                alerts -> alerts.contains("b: a is down") && alerts.contains("w: a is down"));
+                alerts -> reportsHomeDown(alerts, "b") && reportsHomeDown(alerts, "w"));
         a.boot();
+    }
+
+    private static boolean reportsHomeDown(String webhooks, String reporter) {
+        return webhooks.lines()
+                .anyMatch(alert -> Stream.of(
+                                "\"appliance\":\"" + reporter + "\"",
+                                "\"kind\":\"APPLIANCE_DOWN\"",
+                                "\"subject\":\"a\"",
+                                "\"state\":\"FIRING\"")
+                        .allMatch(alert::contains));
     }
 
     /** Waits until every client writes on the new active appliance, and its peer could take over again. */
