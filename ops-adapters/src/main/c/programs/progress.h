@@ -21,10 +21,14 @@ static uint64_t stamp_index(const char *text) {
     return strncmp(text, STAMP, strlen(STAMP)) == 0 ? strtoull(text + strlen(STAMP), NULL, 10) : 0;
 }
 
+static uint64_t present_index(int file) {
+    char present[RESULT] = "";
+    return pread(file, present, sizeof present - 1, 0) > 0 ? stamp_index(present) : 0;
+}
+
 /* Fills a block with the stamp that follows both the file's present stamp and the index "least". */
 static void next_stamp(int file, uint64_t least, char block[BLOCK]) {
-    char present[RESULT] = "";
-    uint64_t index = pread(file, present, sizeof present - 1, 0) > 0 ? stamp_index(present) : 0;
+    uint64_t index = present_index(file);
     if (index < least || index > INT64_MAX / 2) index = least;
     snprintf(block, BLOCK, STAMP "%" PRIu64 "\n", index + 1);
 }

@@ -12,6 +12,13 @@ final class IdleDisk {
     /** The most sectors that the probes themselves can transfer in one interval. Anything more counts as use. */
     static final long NOISE = 2048;
 
+    enum Use {
+        IDLE,
+        /** There was a little I/O, which may be a client's or the last probe's. */
+        DOUBTFUL,
+        IN_USE
+    }
+
     private long usedAt;
     private long probedAt;
     private long sectors;
@@ -22,13 +29,18 @@ final class IdleDisk {
     }
 
     /** @param counter a value that changes by the number of sectors transferred to or from the volume */
-    boolean isInUse(long counter, long now) {
+    Use use(long counter, long now) {
         long change = Math.abs(counter - sectors);
         sectors = counter;
         if (change > NOISE || (change > 0 && now - probedAt > SETTLE.toNanos())) {
             usedAt = now;
         }
-        return now - usedAt < AWAKE.toNanos();
+        return now - usedAt < AWAKE.toNanos() ? Use.IN_USE : change > 0 ? Use.DOUBTFUL : Use.IDLE;
+    }
+
+    /** After a write that causes no later I/O. */
+    void onWrittenQuietly(long counter) {
+        sectors = counter;
     }
 
     void onProbed(long counter, long now) {

@@ -30,8 +30,8 @@ record ProbeFile(Exec exec, ProbeProcess process, Path point) {
     }
 
     /** Writes and flushes a stamp with an index above {@code least}. The result is the stamp's offset on the disk. */
-    Reply write(long least, Call call) throws HostException {
-        Reply reply = process.ask(Request.WRITE, least, path());
+    Reply write(long least, boolean quietly, Call call) throws HostException {
+        Reply reply = process.ask(quietly ? Request.WRITE_QUIETLY : Request.WRITE, least, path());
         if (!isAboutPath(reply.error()) || Mounts.at(point).isEmpty()) {
             return reply;
         }
@@ -39,6 +39,11 @@ record ProbeFile(Exec exec, ProbeProcess process, Path point) {
         exec.run(call, "mkdir", "--mode=700", point.resolve(".sfo").toString());
         exec.run(call, "rm", "-fd", path().toString());
         return process.ask(Request.WRITE, least, path());
+    }
+
+    /** Has the process go on from this index if the agent ends. Returns the error, as {@link #open} does. */
+    String keep(long index) throws HostException {
+        return process.ask(Request.KEEP, index, path()).error();
     }
 
     /** Opens the file for writing. Opening does not wake the disk, but it blocks if the file system is frozen. */

@@ -30,6 +30,8 @@ final class ProbeProcess {
 
     enum Request {
         WRITE('w'),
+        WRITE_QUIETLY('q'),
+        KEEP('k'),
         OPEN('o'),
         CREATE('c'),
         ACCESS('a'),
@@ -121,7 +123,8 @@ final class ProbeProcess {
         CompletableFuture.delayedExecutor(linger.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
                 .execute(() -> {
                     if (retire(watched)) {
-                        watched.process.endInput();
+                        // The end of its input would tell the process that the agent has ended.
+                        watched.process.close();
                     } else {
                         endWhenUnused(watched);
                     }

@@ -9,6 +9,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Probe;
 import sfo.ops.exec.ProcFs;
+import sfo.ops.health.IdleDisk.Use;
 import sfo.ops.health.ProbeProcess.Reply;
 import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.fs.Mounts;
@@ -188,7 +189,8 @@ final class WriteProbe {
             if (thorough) {
                 thoroughAt = System.nanoTime() + THOROUGH_INTERVAL.toNanos();
             }
-            return write(idle.isInUse(counter(), System.nanoTime()) || urgent, thorough && cover.isEmpty());
+            Use use = idle.use(counter(), System.nanoTime());
+            return write(urgent ? Use.IN_USE : use, thorough && cover.isEmpty());
         } catch (HostException e) {
             throw new IllegalStateException(e.getMessage(), e); // This failure is no evidence of a fault in the volume.
         }
@@ -205,9 +207,16 @@ final class WriteProbe {
                 || (own.file().isPresent() && own.file().equals(lowest.file()));
     }
 
-    private String write(boolean awake, boolean thorough) throws HostException {
-        Call call = Call.within(LIMIT);
-        String cause = awake ? stamp(call) : thorough ? file.open() : "";
+    private String write(Use use, boolean thorough) throws HostException {
+        boolean awake = use == Use.IN_USE;
+        // The progress must follow even a small write, without keeping the disk awake.
+        boolean quietly =
+                use == Use.DOUBTFUL && disk.filter(DiskProgress::isStamped).isPresent();
+        String cause = awake || quietly ? stamp(quietly, Call.within(LIMIT)) : thorough ? file.open() : "";
+        if (quietly) {
+            writtenAt = counter();
+            idle.onWrittenQuietly(writtenAt);
+        }
         // A full volume counts as working: it needs no repair, and the standby's replica is just as full.
         boolean works = cause.isEmpty() || cause.startsWith("No space left") || cause.contains("quota exceeded");
         if (thorough && (works || ProbeFile.isAboutPath(cause))) {
@@ -226,13 +235,16 @@ final class WriteProbe {
      * Writes the probe's block, and notes the progress as it is read from the disk. A file system's own count is read before
      * the write, because only the flush proves that the replica has it too.
      */
-    private String stamp(Call call) throws HostException {
+    private String stamp(boolean quietly, Call call) throws HostException {
         Optional<VolumeProgress> counted = read(disk.filter(it -> !it.isStamped()), 0);
-        Reply written = file.write(progress.map(VolumeProgress::index).orElse(0L), call);
+        Reply written = file.write(progress.map(VolumeProgress::index).orElse(0L), quietly, call);
         if (written.ok()) {
             long offset = Long.parseUnsignedLong(written.result());
             Optional<VolumeProgress> stamped = read(disk.filter(DiskProgress::isStamped), offset);
             progress = counted.or(() -> stamped).or(() -> progress);
+            if (stamped.isPresent()) {
+                return file.keep(stamped.get().index());
+            }
         }
         return written.error();
     }

@@ -3,6 +3,8 @@ package sfo.ops.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -12,6 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
+import sfo.ops.health.ProbeProcess.Request;
+import sfo.ops.volume.BlockStat;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.model.VolumeProgress;
 import sfo.testing.HostTest;
@@ -66,6 +71,61 @@ class DiskProgressTest extends Sandbox {
         VolumeProgress before = advance(probe, FileSystem.EXT4);
         sh("cd mnt; " + replace);
         assertThat(advance(probe, FileSystem.EXT4).index()).isEqualTo(before.index() + 1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"EXT4, 'ext4 -E lazy_itable_init=0'", "XFS, xfs"})
+    void aQuietStampIsOnTheDiskAndLeavesNothingToWrite(FileSystem type, String mkfs) throws Exception {
+        VolumeProgress before = advance(serve(type, mkfs), type);
+        Path device = BlockStat.directory(stamp()).orElseThrow();
+        // Let the stamp's time differ from that of the last one.
+        sh("touch -d yesterday mnt/.sfo/progress; sync -f mnt");
+
+        assertThat(new ProbeProcess(EXEC, ProbeProcess.LINGER)
+                        .ask(Request.WRITE_QUIETLY, 0, stamp())
+                        .error())
+                .isEmpty();
+
+        assertThat(read(type, "mnt.img", before.offset()).index()).isEqualTo(before.index() + 1);
+        if (type == FileSystem.XFS) {
+            // XFS has no call that writes back its metadata without writing the log too.
+            assertThat(sh("find mnt/.sfo/progress -mmin -60")).isEmpty();
+        } else {
+            long sectors = BlockStat.read(device).orElseThrow().sectors();
+            sh("sync -f mnt");
+            assertThat(BlockStat.read(device).orElseThrow().sectors()).isEqualTo(sectors);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"EXT4, ext4, umount mnt", "XFS, xfs, umount mnt", "EXT4, ext4, another agent"})
+    void theProgressFollowsWritesWhileNoAgentRuns(FileSystem type, String mkfs, String end) throws Exception {
+        WriteProbe next = serve(type, mkfs);
+        VolumeProgress last = advance(next, type);
+        Process orphan = new ProcessBuilder(Bundled.VOLUME_PROBE.path()).start();
+        try {
+            try (OutputStream requests = orphan.getOutputStream()) {
+                requests.write(Request.KEEP.text(last.index(), stamp()).getBytes(StandardCharsets.UTF_8));
+                requests.flush();
+                assertThat(orphan.getInputStream().read()).isEqualTo('+');
+            }
+            for (int write = 0; write < 2; write++) {
+                long index = read(type, "mnt.img", last.offset()).index();
+                sh("date >>mnt/file; sync mnt/file");
+                until(() -> read(type, "mnt.img", last.offset()).index() > index);
+            }
+
+            until(() -> end.startsWith("umount")
+                    ? EXEC.run(call(), "umount", dir.resolve("mnt").toString()).ok()
+                    : advance(next, type).index() > 0);
+            until(() -> !orphan.isAlive());
+        } finally {
+            orphan.destroyForcibly();
+        }
+    }
+
+    private Path stamp() {
+        return dir.resolve("mnt/.sfo/progress");
     }
 
     @Test

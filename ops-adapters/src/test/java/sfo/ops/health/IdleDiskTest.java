@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import sfo.ops.health.IdleDisk.Use;
 
 class IdleDiskTest {
     private static final long STEP = Duration.ofSeconds(3).toNanos();
@@ -17,7 +18,7 @@ class IdleDiskTest {
         int probes = 0;
         for (long end = now + time.toNanos(); now < end; now += STEP) {
             counter += sectorsPerStep;
-            if (disk.isInUse(counter, now)) {
+            if (disk.use(counter, now) == Use.IN_USE) {
                 probes++;
                 disk.onProbed(counter, now);
                 counter += 16;
@@ -36,6 +37,17 @@ class IdleDiskTest {
     void oneRequestToAnIdleVolumeStartsTheProbesAgain() {
         pass(Duration.ofHours(1), 0);
         assertThat(pass(Duration.ofSeconds(3), 1)).isOne();
+    }
+
+    @Test
+    void aSmallWriteJustAfterThePauseIsNoticedButIsNoUse() {
+        pass(IdleDisk.AWAKE.plusSeconds(30), 0);
+
+        assertThat(disk.use(counter + 1, now)).isEqualTo(Use.DOUBTFUL);
+        counter += 9;
+        disk.onWrittenQuietly(counter);
+        assertThat(disk.use(counter, now)).isEqualTo(Use.IDLE);
+        assertThat(pass(Duration.ofHours(1), 0)).isZero();
     }
 
     @Test
