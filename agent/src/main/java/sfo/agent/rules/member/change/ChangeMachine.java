@@ -57,7 +57,7 @@ public final class ChangeMachine {
         this.replication = replication;
         this.context = context;
         this.operation = context.operation();
-        this.lifecycle = new GroupLifecycle(context, claims, sagas);
+        this.lifecycle = new GroupLifecycle(context, claims, sagas, replication);
         this.resources = new ResourceChange(context, sagas, health, replication);
         this.addresses = new AddressChange(context, resources);
         this.quorum = new QuorumChange(context, definedAt, liveness, vote, lease, resources);

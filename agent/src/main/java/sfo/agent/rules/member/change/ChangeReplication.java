@@ -70,6 +70,14 @@ public final class ChangeReplication {
         return true;
     }
 
+    /** For the group's destruction, which heartbeats spread and nobody confirms. */
+    Answer warnOfSilentMembers(Answer answer) {
+        List<String> silent = context.otherMembers().stream()
+                .filter(member -> liveness.heartbeat(member).isEmpty())
+                .toList();
+        return silent.isEmpty() ? answer : answer.besides(List.of(notReplicated(silent)));
+    }
+
     private Reason notReplicated(List<String> missing) {
         String names = String.join(", ", missing);
         String holders = missing.size() == context.otherMembers().size()

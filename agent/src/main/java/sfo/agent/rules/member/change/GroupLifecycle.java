@@ -32,12 +32,14 @@ public final class GroupLifecycle {
     private final CurrentOperation operation;
     private final Claims claims;
     private final Sagas sagas;
+    private final ChangeReplication replication;
 
-    GroupLifecycle(DecisionContext context, Claims claims, Sagas sagas) {
+    GroupLifecycle(DecisionContext context, Claims claims, Sagas sagas, ChangeReplication replication) {
         this.context = context;
         this.operation = context.operation();
         this.claims = claims;
         this.sagas = sagas;
+        this.replication = replication;
     }
 
     public void create(OperatorRequest.Create request) {
@@ -137,7 +139,8 @@ public final class GroupLifecycle {
     }
 
     public void completeDestroy() {
+        Answer answer = replication.warnOfSilentMembers(Answer.done("group " + context.group() + " was destroyed"));
         context.store(GroupEvent.Destroyed::new);
-        operation.finish(Answer.done("group " + context.group() + " was destroyed"));
+        operation.finish(answer);
     }
 }

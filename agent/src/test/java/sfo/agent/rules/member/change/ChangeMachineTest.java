@@ -548,7 +548,8 @@ class ChangeMachineTest {
 
     @Test
     void releasesGroupBeforeDestroyingIt() {
-        OneMember a = OneMember.serving("a", BARE, A1).wants(DESTROY);
+        OneMember a = OneMember.serving("a", BARE, A1);
+        a.hears(a.standsBy("b")).wants(DESTROY);
         assertThat(a.events()).containsExactly(new GroupEvent.OperationReopened(6, "files-1", "destroy", NOON));
         assertThat(a.told("files-1")).containsExactly(new SagaInput.Release("destroyed by root"));
         assertThat(a.state.destroyed()).isFalse();
@@ -562,7 +563,11 @@ class ChangeMachineTest {
     void destroysClaimedButUnservedGroupImmediately() {
         OneMember a = OneMember.of("a", BARE, A1).wants(DESTROY);
         assertThat(a.events()).containsExactly(new GroupEvent.Destroyed(3, NOON));
-        assertThat(a.answer()).isEqualTo(Answer.done("group files was destroyed"));
+        assertThat(a.answer().exit()).isEqualTo(ExitCode.DONE);
+        assertThat(a.answer().reasons())
+                .as("b is silent")
+                .extracting(Reason::code)
+                .containsExactly("CHANGE-NOT-REPLICATED");
         assertThat(a.orders()).isEmpty();
     }
 
