@@ -25,6 +25,7 @@ import sfo.ops.api.Drills;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
 import sfo.ops.share.smb.SmbPasswords;
@@ -191,7 +192,7 @@ public final class ReplicaDrills implements Drills, AutoCloseable {
         while (run != null && !run.ended.isDone()) {
             call.check("stopping the drill of group " + group);
             run.interrupt();
-            RunFiles.pause(Duration.ofMillis(20));
+            Poll.every(Duration.ofMillis(20)).pause();
         }
         // Lock the cleanup, because a group's volumes are promoted in parallel and each promotion calls this method.
         synchronized (parts) {

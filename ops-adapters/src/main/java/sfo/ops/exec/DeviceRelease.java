@@ -2,7 +2,6 @@ package sfo.ops.exec;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.locks.LockSupport;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ProgressWatch;
@@ -18,7 +17,7 @@ public final class DeviceRelease {
     /** Ends the wait if a process keeps writing to a file system that was unmounted with {@code --lazy}. */
     private static final Duration TOTAL_LIMIT = Duration.ofMinutes(5);
 
-    private static final Duration POLL = Duration.ofMillis(2);
+    private static final Poll POLL = Poll.every(Duration.ofMillis(2));
 
     @FunctionalInterface
     public interface Condition {
@@ -50,7 +49,7 @@ public final class DeviceRelease {
                 watch.onProgress();
                 idle = Call.within(IDLE_LIMIT);
             }
-            LockSupport.parkNanos(POLL.toNanos());
+            POLL.pause();
         }
         return true;
     }

@@ -7,7 +7,6 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.locks.LockSupport;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 
@@ -40,10 +39,8 @@ public final class ReadLock {
         try {
             int fd = C.open(file.toString(), O_RDONLY_CLOEXEC);
             try {
-                while (!tryLock(fd, offset)) {
-                    call.check("waiting for a lock on " + file);
-                    LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
-                }
+                Poll.every(Duration.ofMillis(10))
+                        .until(call, "waiting for a lock on " + file, () -> tryLock(fd, offset));
                 return Files.readAllBytes(Path.of("/proc/self/fd/" + fd));
             } finally {
                 C.close(fd);

@@ -43,12 +43,7 @@ final class TaggedProcesses {
                 throw new HostException(name
                         + " is still working on the volume and must not be interrupted; wait until it has finished");
             }
-            try {
-                Thread.sleep(POLL_MILLIS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new HostException("interrupted while waiting for " + name, e);
-            }
+            Poll.every(Duration.ofMillis(POLL_MILLIS)).pause();
         }
     }
 

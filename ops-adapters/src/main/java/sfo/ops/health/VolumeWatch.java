@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.server.RunFiles;
+import sfo.ops.exec.Poll;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.VolumeHealth.Symptom;
@@ -186,7 +186,7 @@ final class VolumeWatch {
         Optional<Fault> hang;
         below.diagnose(Symptom.STUCK, call); // Takes a first sample of the disk's progress.
         do {
-            RunFiles.pause(SAMPLE_INTERVAL);
+            Poll.every(SAMPLE_INTERVAL).pause();
             hang = below.diagnose(Symptom.STUCK, call).filter(Fault::hangs);
         } while (hang.isPresent() && System.nanoTime() - deadline < 0);
         if (hang.isEmpty()) {

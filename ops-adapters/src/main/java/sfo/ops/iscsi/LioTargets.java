@@ -16,15 +16,16 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
+import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.exec.Poll;
 import sfo.ops.iscsi.ServedTarget.Disk;
 
 /**
@@ -40,7 +41,7 @@ final class LioTargets {
     private static final String ALIAS = "simple-failover ";
     private static final String EVERYONE = "ALL";
     private static final Duration SESSION_CLOSING = Duration.ofMinutes(1);
-    private static final Duration SESSION_POLL = Duration.ofMillis(5);
+    private static final Poll SESSION_POLL = Poll.every(Duration.ofMillis(5));
     /** Parses a backstore's {@code info}. By default, its mode is O_DSYNC and it has no write cache. */
     private static final Pattern INFO = Pattern.compile("File: (.*?)\\s+Size: (\\d+)\\s+Mode: (\\S+)");
 
@@ -310,13 +311,10 @@ final class LioTargets {
      */
     private static void awaitSessionsClosed(Path portalGroup) throws HostException {
         Path count = portalGroup.resolveSibling("fabric_statistics/iscsi_instance/sessions");
-        long deadline = System.nanoTime() + SESSION_CLOSING.toNanos();
-        while (!read(count).equals("0") && Files.isDirectory(portalGroup)) {
-            if (System.nanoTime() - deadline > 0 || Thread.currentThread().isInterrupted()) {
-                throw new HostException(
-                        "the kernel iSCSI server has not closed the sessions of " + portalGroup + "; see: dmesg");
-            }
-            LockSupport.parkNanos(SESSION_POLL.toNanos());
+        if (!SESSION_POLL.within(
+                Call.within(SESSION_CLOSING), () -> read(count).equals("0") || !Files.isDirectory(portalGroup))) {
+            throw new HostException(
+                    "the kernel iSCSI server has not closed the sessions of " + portalGroup + "; see: dmesg");
         }
     }
 

@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.Locale;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.server.RunFiles;
+import sfo.ops.exec.Poll;
 
 /**
  * A client for tgtd's control socket. Running {@code tgtadm} instead would take hundreds of processes for 100 LUNs. The
@@ -105,7 +105,7 @@ final class TgtControl {
                 if (patience.left().isZero()) {
                     throw e;
                 }
-                RunFiles.pause();
+                Poll.QUICKLY.pause();
             }
         }
     }

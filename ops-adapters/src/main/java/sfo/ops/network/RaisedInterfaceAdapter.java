@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +16,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.exec.Poll;
 import sfo.ops.network.packet.Addresses;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
@@ -169,7 +169,7 @@ final class RaisedInterfaceAdapter implements Adapter<RaisedInterface> {
             if (link.carrier() || System.nanoTime() > end) {
                 return link;
             }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+            Poll.every(Duration.ofMillis(20)).pause();
         }
     }
 

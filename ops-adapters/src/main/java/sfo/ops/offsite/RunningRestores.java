@@ -11,6 +11,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.server.RunFiles;
 
 /** Keeps a group's volumes from being restored and unmounted at the same time. An unmount cancels the restore. */
@@ -69,7 +70,7 @@ public final class RunningRestores {
             while (restoring.contains(group)) {
                 call.check("stopping the restore of group " + group);
                 exec.endOrphans(tag(group), call);
-                RunFiles.pause();
+                Poll.QUICKLY.pause();
             }
             endOrphans(group, call);
             work.run(call);

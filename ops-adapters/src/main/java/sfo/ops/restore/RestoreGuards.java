@@ -25,9 +25,9 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Restores;
 import sfo.ops.api.Restores.LunVersion;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.iscsi.AllocatedFiles;
 import sfo.ops.server.GroupServers;
-import sfo.ops.server.RunFiles;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
@@ -44,7 +44,7 @@ import sfo.protocol.plan.Resource.SmbServer;
 /** Connects this package to a host: wraps its adapters, reports what was replaced and carries out the operator's choice. */
 public final class RestoreGuards implements Restores, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreGuards.class);
-    private static final Duration POLL = Duration.ofMillis(100);
+    private static final Poll POLL = Poll.every(Duration.ofMillis(100));
 
     private final Exec exec;
     private final GroupServers servers;
@@ -245,7 +245,7 @@ public final class RestoreGuards implements Restores, AutoCloseable {
         while (!done.getAsBoolean()) {
             call.check(doing + "; see: sfo status " + group);
             probe.accept(group);
-            RunFiles.pause(POLL);
+            POLL.pause();
         }
     }
 

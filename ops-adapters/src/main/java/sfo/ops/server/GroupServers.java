@@ -27,6 +27,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.exec.Systemd;
 import sfo.ops.network.Namespace;
@@ -47,6 +48,9 @@ public final class GroupServers {
 
     private static final Duration EXTENSION = Duration.ofSeconds(30);
     private static final Duration LONGEST_START = Duration.ofMinutes(15);
+
+    /** At a fixed short interval, the polls would take much of a slow host's processor time from the starting server. */
+    private static final Poll STARTING = new Poll(Duration.ofMillis(4), Duration.ofMillis(60));
 
     private static final Duration CONNECT = Duration.ofMillis(100);
     /** The file that holds the ID of the server's main process; see {@code private-view.sh}. */
@@ -118,11 +122,10 @@ public final class GroupServers {
         Namespace.of(server.group())
                 .call(
                         () -> {
-                            while (connects(port)) {
-                                call.check(
-                                        "waiting for port " + port + " of group " + server.group() + " to become free");
-                                RunFiles.pause();
-                            }
+                            Poll.QUICKLY.until(
+                                    call,
+                                    "waiting for port " + port + " of group " + server.group() + " to become free",
+                                    () -> !connects(port));
                             return port;
                         },
                         call);
@@ -145,10 +148,7 @@ public final class GroupServers {
         } else {
             exec.daemon(argv, Map.of(), log);
         }
-        long began = System.nanoTime();
-        while (!Files.exists(server.file(BEGUN)) && System.nanoTime() - began < START.toNanos()) {
-            RunFiles.backOff(began);
-        }
+        STARTING.within(Call.within(START), () -> Files.exists(server.file(BEGUN)));
     }
 
     /** Wraps a command to run in the group's network namespace and a private mount namespace; see {@link #start}. */
@@ -451,7 +451,7 @@ public final class GroupServers {
         }
         long main = Long.parseLong(pid);
         long before = ProcFs.processorTicks(main);
-        RunFiles.pause(Duration.ofSeconds(1));
+        Poll.every(Duration.ofSeconds(1)).pause();
         // Also check the thread states. On an overloaded host, a server that has work to do may get no processor time
         // for a whole second.
         return ProcFs.processorTicks(main) - before >= 2
@@ -473,7 +473,10 @@ public final class GroupServers {
      */
     public void await(Server server, Supplier<String> goal, Condition condition, Call call) throws HostException {
         long began = System.nanoTime();
-        while (!condition.holds()) {
+        boolean reached = STARTING.within(call, () -> {
+            if (condition.holds()) {
+                return true;
+            }
             // Also treat the server as exited if it still has no process after the start timeout. hasExited() needs the
             // main process ID, which is not recorded if the command has not begun or an earlier release started it.
             if (hasExited(server)
@@ -482,11 +485,11 @@ public final class GroupServers {
                 throw new HostException(server.unit() + " exited before it could " + goal.get() + ": "
                         + ServerLogs.quote(server.folder()));
             }
-            if (call.left().isZero()) {
-                call.check("waiting for " + server.unit() + " to " + goal.get() + ": "
-                        + ServerLogs.quote(server.folder()));
-            }
-            RunFiles.backOff(began);
+            return false;
+        });
+        if (!reached) {
+            throw new HostException("timed out while waiting for " + server.unit() + " to " + goal.get() + ": "
+                    + ServerLogs.quote(server.folder()));
         }
     }
 
@@ -544,7 +547,7 @@ public final class GroupServers {
             if (System.nanoTime() > killAt) {
                 left.forEach(ProcessHandle::destroyForcibly);
             }
-            RunFiles.pause();
+            Poll.QUICKLY.pause();
             left = stillRunning(server, left);
             if (left.isEmpty()) {
                 left = processes(server);

@@ -8,10 +8,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 
@@ -71,31 +69,6 @@ public final class RunFiles {
             }
         } catch (IOException e) {
             throw new HostException("cannot remove " + folder + ": " + e.getMessage(), e);
-        }
-    }
-
-    /** Sleeps for a few milliseconds between polls. */
-    public static void pause() throws HostException {
-        pause(Duration.ofMillis(4));
-    }
-
-    /**
-     * Sleeps between the polls of a starting server, for a twentieth of the wait so far and within 4 to 60 ms. At a fixed
-     * short interval, the polls would take much of a slow host's processor time from that server.
-     *
-     * @param began a value of {@link System#nanoTime}
-     */
-    static void backOff(long began) throws HostException {
-        long waited = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
-        pause(Duration.ofMillis(Math.max(4, Math.min(waited / 20, 60))));
-    }
-
-    public static void pause(Duration time) throws HostException {
-        try {
-            TimeUnit.NANOSECONDS.sleep(time.toNanos());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new HostException("interrupted while waiting for a server", e);
         }
     }
 }

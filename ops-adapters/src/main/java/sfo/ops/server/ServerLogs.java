@@ -15,6 +15,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Poll;
 
 /** Reads a server's logs. They are removed when the server is stopped. */
 public final class ServerLogs {
@@ -66,7 +67,7 @@ public final class ServerLogs {
         int at = text.indexOf(mark);
         if (at < 0) {
             // Try once more, because a read can miss the mark while the log is being shortened.
-            RunFiles.pause(Duration.ofMillis(100));
+            Poll.every(Duration.ofMillis(100)).pause();
             text = RunFiles.read(log);
             at = text.indexOf(mark);
         }

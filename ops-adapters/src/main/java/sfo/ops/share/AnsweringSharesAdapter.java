@@ -11,9 +11,9 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.GroupServers;
-import sfo.ops.server.RunFiles;
 import sfo.ops.share.nfs.NfsProbe;
 import sfo.ops.share.smb.SmbProbe;
 import sfo.protocol.model.Share;
@@ -89,7 +89,7 @@ public final class AnsweringSharesAdapter implements Adapter<AnsweringShares> {
                         "shares of " + resource.group() + " are not responding in the group's network namespace at "
                                 + resource.address() + ": " + words(silent) + "; check the SMB and NFS server logs");
             }
-            RunFiles.pause(RETRY);
+            Poll.every(RETRY).pause();
             silent = silent(resource, still(resource.shares(), silent), current);
         }
     }

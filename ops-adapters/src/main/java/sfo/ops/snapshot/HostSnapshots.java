@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +25,7 @@ import sfo.ops.autoservice.Place;
 import sfo.ops.autoservice.VolumeGuard;
 import sfo.ops.exec.DaemonThreads;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.faults.Faults;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
@@ -46,7 +46,7 @@ import sfo.protocol.plan.Resource;
 public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     private static final Logger LOG = LoggerFactory.getLogger(HostSnapshots.class);
     private static final Duration WAIT = Duration.ofSeconds(10);
-    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Poll POLL = Poll.every(Duration.ofMillis(200));
     private static final ExecutorService RECOVERY = DaemonThreads.pool("snapshot-recovery");
 
     private final String self;
@@ -208,10 +208,10 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
 
     @Override
     public void awaitSync(String group, String volume, Call call) throws HostException {
-        while (runningSync(catalog(group, volume)).isPresent()) {
-            call.check("waiting for the sync of volume " + volume);
-            LockSupport.parkNanos(POLL.toNanos());
-        }
+        POLL.until(
+                call,
+                "waiting for the sync of volume " + volume,
+                () -> runningSync(catalog(group, volume)).isEmpty());
     }
 
     private static String afterSync(Catalog catalog, AutoService sync) {

@@ -9,7 +9,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,6 +17,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.autoservice.Snapshots;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.snapshot.files.Hints;
 import sfo.ops.snapshot.files.Inode;
@@ -31,7 +31,7 @@ import sfo.ops.volume.fs.Zfs;
 
 /** Accesses btrfs snapshots, ZFS snapshots and snapshot images on a Linux host. */
 public final class LinuxSnapshotAccess implements SnapshotAccess {
-    private static final Duration POLL = Duration.ofMillis(100);
+    private static final Poll POLL = Poll.every(Duration.ofMillis(100));
 
     /** A group's running servers. */
     @FunctionalInterface
@@ -168,10 +168,15 @@ public final class LinuxSnapshotAccess implements SnapshotAccess {
     @Override
     public void awaitServers(String group, List<String> resources, Cancellation cancellation, Call call)
             throws HostException {
-        while (!servers.areCurrent(group, resources)) {
-            cancellation.check();
-            call.check("waiting for the servers of " + String.join(", ", resources) + "; see: sfo status " + group);
-            LockSupport.parkNanos(POLL.toNanos());
-        }
+        POLL.until(
+                call,
+                "waiting for the servers of " + String.join(", ", resources) + "; see: sfo status " + group,
+                () -> {
+                    if (servers.areCurrent(group, resources)) {
+                        return true;
+                    }
+                    cancellation.check();
+                    return false;
+                });
     }
 }

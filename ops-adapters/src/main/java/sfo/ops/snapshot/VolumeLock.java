@@ -3,13 +3,13 @@ package sfo.ops.snapshot;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.TakenAway;
 import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.protocol.model.ReasonCode;
 
@@ -78,7 +78,7 @@ final class VolumeLock implements Cancellation {
         Call patience = call.atMost(LONGEST_CANCEL);
         while (lock.isLocked() && !patience.left().isZero()) {
             exec.endOrphans(tag, patience);
-            LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
+            Poll.every(Duration.ofMillis(10)).pause();
         }
     }
 

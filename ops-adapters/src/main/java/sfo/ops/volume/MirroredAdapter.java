@@ -3,12 +3,12 @@ package sfo.ops.volume;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.exec.Poll;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
@@ -24,7 +24,7 @@ import sfo.protocol.plan.Resource.MirroredVolume;
  */
 public record MirroredAdapter(Mirror mirror, Now now, Supplier<List<Lack>> needs, boolean byItself)
         implements Adapter<MirroredVolume> {
-    private static final Duration POLL = Duration.ofMillis(2);
+    private static final Poll POLL = Poll.every(Duration.ofMillis(2));
 
     @FunctionalInterface
     public interface Now {
@@ -71,7 +71,7 @@ public record MirroredAdapter(Mirror mirror, Now now, Supplier<List<Lack>> needs
                     && mirror.state(resource.group(), resource.volume(), call).sync() == Sync.SOLO) {
                 throw new HostException(what + " failed immediately after starting");
             }
-            LockSupport.parkNanos(POLL.toNanos());
+            POLL.pause();
         }
     }
 

@@ -14,6 +14,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
@@ -291,10 +292,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         if (recovery.isPresent()
                 && exec.run(call, GroupServers.inside(resource.group(), silence), "")
                         .ok()) {
-            Call wait = call.atMost(LAST_RECORD);
-            while (recovery.get().isAlive() && !wait.left().isZero()) {
-                RunFiles.pause();
-            }
+            Poll.QUICKLY.within(call.atMost(LAST_RECORD), () -> !recovery.get().isAlive());
         }
     }
 

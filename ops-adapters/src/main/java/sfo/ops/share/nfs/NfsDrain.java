@@ -6,6 +6,7 @@ import java.util.List;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
@@ -26,10 +27,7 @@ public final class NfsDrain {
         if (Preload.GANESHA_RECOVERY.isLoadedIn(servers, server)) {
             RunFiles.delete(server.file("drained"));
             RunFiles.write(server.file("draining"), "");
-            Call wait = call.atMost(LIMIT);
-            while (!Files.exists(server.file("drained")) && !wait.left().isZero()) {
-                RunFiles.pause();
-            }
+            Poll.QUICKLY.within(call.atMost(LIMIT), () -> Files.exists(server.file("drained")));
         } else if (Files.exists(server.file(KernelNfsAdapter.RECOVERY))) {
             List<String> drain =
                     List.of("/bin/sh", servers.script("kernel-nfs.sh", server).toString(), "drain");

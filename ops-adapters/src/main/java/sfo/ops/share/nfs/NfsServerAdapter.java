@@ -19,6 +19,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.ToolOutput;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.FlushRules;
@@ -118,10 +119,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
                             servers.programs(server).get("ganesha.nfsd"))
                     .flatMap(ProcessHandle::of);
             ganesha.ifPresent(ProcessHandle::destroy);
-            Call wait = call.atMost(Duration.ofSeconds(1));
-            while (servers.listens(server, PORT) && !wait.left().isZero()) {
-                RunFiles.pause();
-            }
+            Poll.QUICKLY.within(call.atMost(Duration.ofSeconds(1)), () -> !servers.listens(server, PORT));
             // Delete the log, or GroupServers.stop would report this exit as a crash.
             RunFiles.delete(server.file("output.log"));
         }

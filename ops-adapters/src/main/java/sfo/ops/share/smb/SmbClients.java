@@ -15,6 +15,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.network.Connections;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
@@ -33,7 +34,7 @@ public final class SmbClients {
 
     private static final Duration EXIT = Duration.ofSeconds(2);
     private static final Duration LOOKUP = Duration.ofSeconds(5);
-    private static final Duration POLL = Duration.ofMillis(10);
+    private static final Poll POLL = Poll.every(Duration.ofMillis(10));
 
     /** A user's login on the connection that the process {@code pid} serves, and the shares that it is connected to. */
     record Session(long pid, long uid, String address, Set<String> shares) {}
@@ -63,12 +64,8 @@ public final class SmbClients {
         }
         Call wait = call.atMost(DRAIN);
         signal(List.of(Long.valueOf(main)), wait);
-        while (hasClients(connections, group) && !abandoned.getAsBoolean()) {
-            if (wait.left().isZero()) {
-                LOG.warn("some SMB clients of {} are still connected; their requests may fail", group);
-                return;
-            }
-            RunFiles.pause(POLL);
+        if (!POLL.within(wait, () -> !hasClients(connections, group) || abandoned.getAsBoolean())) {
+            LOG.warn("some SMB clients of {} are still connected; their requests may fail", group);
         }
     }
 
@@ -108,10 +105,7 @@ public final class SmbClients {
     }
 
     private static void awaitExit(List<ProcessHandle> processes, Call wait) throws HostException {
-        while (processes.stream().anyMatch(ProcessHandle::isAlive)
-                && !wait.left().isZero()) {
-            RunFiles.pause(POLL);
-        }
+        POLL.within(wait, () -> processes.stream().noneMatch(ProcessHandle::isAlive));
     }
 
     /**

@@ -3,12 +3,12 @@ package sfo.ops.volume.drbd;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.Growth;
@@ -138,11 +138,11 @@ public record DrbdGrowth(DrbdMirror mirror, Exec exec) implements DeviceGrowth {
             // Use --assume-clean, because synchronizing the unused space would make the replica inconsistent for hours.
             DrbdVolume.admin(exec, volume, call, "--", "--assume-clean", "resize");
         }
-        Call patience = call.atMost(Duration.ofSeconds(10));
-        while (bytes(group, volume, call) < volume.bytes()) {
-            patience.check("waiting for DRBD resource " + DrbdVolume.resource(volume) + " to grow");
-            LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
-        }
+        Poll.every(Duration.ofMillis(100))
+                .until(
+                        call.atMost(Duration.ofSeconds(10)),
+                        "waiting for DRBD resource " + DrbdVolume.resource(volume) + " to grow",
+                        () -> bytes(group, volume, call) >= volume.bytes());
     }
 
     private long bytes(String group, Volume volume, Call call) throws HostException {

@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
-import sfo.ops.server.RunFiles;
+import sfo.ops.exec.Poll;
 import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.DiskProbe;
 import sfo.ops.volume.VolumeHealth;
@@ -149,7 +149,7 @@ final class DrbdHealth implements VolumeHealth {
             }
         }
         while (waits && isHung(Call.within(limit))) {
-            RunFiles.pause(Duration.ofSeconds(1));
+            Poll.every(Duration.ofSeconds(1)).pause();
         }
         // Return false even after a detach, because the processes that use the volume must still be stopped.
         return false;
@@ -167,7 +167,7 @@ final class DrbdHealth implements VolumeHealth {
                 volume.name(),
                 recovery.toSeconds());
         do {
-            RunFiles.pause(Duration.ofSeconds(1));
+            Poll.every(Duration.ofSeconds(1)).pause();
             if (!isHung(Call.within(probeLimit))) {
                 return false;
             }

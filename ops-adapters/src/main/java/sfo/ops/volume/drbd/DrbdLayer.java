@@ -20,9 +20,9 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.api.ProgressWatch;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.Suspension;
 import sfo.ops.exec.Tools;
-import sfo.ops.server.RunFiles;
 import sfo.ops.volume.BlockStat;
 
 /**
@@ -188,7 +188,7 @@ record DrbdLayer(Exec exec, String name, Path disk, Suspension suspension) {
         ProgressWatch watch = call.watch();
         while (!isMerged(call)) {
             watch.check("writing " + store + " back to " + disk);
-            RunFiles.pause(Duration.ofMillis(100));
+            Poll.every(Duration.ofMillis(100)).pause();
         }
         swap(table(sectors, false), call);
     }

@@ -27,8 +27,8 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.autoservice.Snapshots;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.Tools;
-import sfo.ops.server.RunFiles;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
@@ -694,7 +694,7 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             startLink(side(group, volume.name()), volume, claim, target, equal, other, call);
         } finally {
             if (target.tunnelKey().isPresent()) {
-                RunFiles.pause(EXCHANGE_INTERVAL);
+                Poll.every(EXCHANGE_INTERVAL).pause();
             }
         }
     }
@@ -799,10 +799,11 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
                 side.adminReplica(volume, call, "disconnect");
             }
         }
-        while (!forgetLink(side, volume, call)) {
-            call.check("waiting for the vote on the replica of volume " + volume.name());
-            RunFiles.pause(Duration.ofMillis(100));
-        }
+        Poll.every(Duration.ofMillis(100))
+                .until(
+                        call,
+                        "waiting for the vote on the replica of volume " + volume.name(),
+                        () -> forgetLink(side, volume, call));
     }
 
     @Override

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.server.RunFiles;
+import sfo.ops.exec.Poll;
 import sfo.ops.volume.Comparison;
 import sfo.ops.volume.drbd.rules.DrbdStatus;
 import sfo.protocol.model.Volume;
@@ -16,7 +16,7 @@ import sfo.protocol.model.Volume;
  */
 record DrbdVerification(DrbdVolume side, Volume volume) implements Comparison.OnlineVerification {
     private static final Duration COMMAND = Duration.ofSeconds(30);
-    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final Poll POLL = Poll.every(Duration.ofSeconds(1));
 
     @Override
     public long run(Comparison.Guard guard) throws HostException {
@@ -24,7 +24,7 @@ record DrbdVerification(DrbdVolume side, Volume volume) implements Comparison.On
             String link = start();
             DrbdStatus now;
             do {
-                RunFiles.pause(POLL);
+                POLL.pause();
                 guard.check();
                 now = status(link);
             } while (now.isVerifying());

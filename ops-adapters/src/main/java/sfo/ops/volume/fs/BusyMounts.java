@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -16,6 +15,7 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -28,7 +28,7 @@ public final class BusyMounts {
     /** The wait between SIGTERM and SIGKILL. It is short because clients are waiting. */
     private static final Duration GRACE = Duration.ofSeconds(1);
 
-    private static final Duration POLL = Duration.ofMillis(20);
+    private static final Poll POLL = Poll.every(Duration.ofMillis(20));
 
     private BusyMounts() {}
 
@@ -104,7 +104,7 @@ public final class BusyMounts {
                 }
                 names.stream().filter(reported::add).forEach(call.progress());
             }
-            LockSupport.parkNanos(POLL.toNanos());
+            POLL.pause();
         }
     }
 

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,6 +19,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.exec.IoCounters;
 import sfo.ops.exec.LoopDevice;
 import sfo.ops.exec.Native;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.volume.nbd.NbdDevices;
 import sfo.protocol.model.Volume;
@@ -193,7 +193,7 @@ public final class Mounts {
                 throw new HostException(
                         "cannot unmount " + point + ": " + output.err().strip() + holders(point));
             } else {
-                LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+                Poll.every(Duration.ofMillis(50)).pause();
             }
             there = left;
         }

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -14,13 +13,14 @@ import sfo.ops.api.ProgressWatch;
 import sfo.ops.autoservice.ManifestProperties;
 import sfo.ops.autoservice.SnapshotVolume;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
 
 /** A dataset of an imported ZFS pool with its descendants, or a whole pool with all its datasets. */
 public final class PoolVolume implements SnapshotVolume {
     /** How often a running scrub is polled. zfs-fuse has no command that waits for a scrub to finish. */
-    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final Poll POLL_INTERVAL = Poll.every(Duration.ofSeconds(1));
 
     private final Exec exec;
     private final Zfs zfs;
@@ -187,7 +187,7 @@ public final class PoolVolume implements SnapshotVolume {
         ProgressWatch watch = call.watch();
         while (scrub.underWay()) {
             call.check("scrubbing pool " + pool);
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            POLL_INTERVAL.pause();
             String before = scrub.done();
             scrub = zfs.scrub(pool, call);
             if (!scrub.done().equals(before)) {

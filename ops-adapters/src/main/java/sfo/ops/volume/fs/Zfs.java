@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,6 +18,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.exec.Streaming;
 import sfo.ops.exec.Tools;
@@ -107,7 +107,7 @@ public final class Zfs {
                 throw new HostException(
                         String.join(" ", words) + " failed: " + output.err().strip());
             }
-            LockSupport.parkNanos(50_000_000);
+            Poll.every(Duration.ofMillis(50)).pause();
         }
     }
 
@@ -325,7 +325,7 @@ public final class Zfs {
                 throw new HostException("cannot export pool " + name + ": "
                         + output.err().strip().replaceAll("\\s+", " ") + holders);
             }
-            LockSupport.parkNanos(50_000_000);
+            Poll.every(Duration.ofMillis(50)).pause();
         }
     }
 

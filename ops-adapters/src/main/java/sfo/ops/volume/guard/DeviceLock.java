@@ -58,6 +58,7 @@ public final class DeviceLock {
     public void release(Call call) throws HostException {
         Optional<Long> pid = process.pid();
         process.stop();
-        pid.ifPresent(holder -> GuardProcess.waitWhile(() -> !GuardProcess.hasExited(holder), call.atMost(CLOSE)));
+        GuardProcess.waitWhile(
+                () -> pid.filter(holder -> !GuardProcess.hasExited(holder)).isPresent(), call.atMost(CLOSE));
     }
 }

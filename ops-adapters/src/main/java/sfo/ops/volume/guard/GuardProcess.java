@@ -9,19 +9,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.PidFile;
+import sfo.ops.exec.Poll;
 
 /**
  * One process of {@code backing-guard.c}. It outlives the agent, which finds it again through its pid file.
  */
 final class GuardProcess {
-    private static final Duration POLL = Duration.ofMillis(1);
+    private static final Poll POLL = Poll.every(Duration.ofMillis(1));
     private static final Duration START = Duration.ofSeconds(5);
 
     private final Exec exec;
@@ -78,7 +78,7 @@ final class GuardProcess {
             if (log().contains("fatal: ") || starting.left().isZero()) {
                 throw new HostException("sfo-" + mode + " did not start: " + (log().isEmpty() ? "no output" : log()));
             }
-            LockSupport.parkNanos(POLL.toNanos());
+            POLL.pause();
         }
     }
 
@@ -95,10 +95,8 @@ final class GuardProcess {
     }
 
     /** Waits until the condition is false, or until the call's deadline. */
-    static void waitWhile(BooleanSupplier condition, Call call) {
-        while (condition.getAsBoolean() && !call.left().isZero()) {
-            LockSupport.parkNanos(POLL.toNanos());
-        }
+    static void waitWhile(BooleanSupplier condition, Call call) throws HostException {
+        POLL.within(call, () -> !condition.getAsBoolean());
     }
 
     /**

@@ -13,6 +13,7 @@ import sfo.config.load.Settings;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.qemu.daemon.DaemonKeys;
@@ -68,7 +69,7 @@ final class CoreDaemon {
     private static final String WITHOUT_TLS =
             "the peer runs an older agent without TLS, which this appliance requires; install the same version on both appliances";
 
-    private static final Duration POLL = Duration.ofMillis(2);
+    private static final Poll POLL = Poll.every(Duration.ofMillis(2));
 
     private final StorageDaemon daemon;
     private final DaemonKeys keys;
@@ -200,10 +201,7 @@ final class CoreDaemon {
         } else {
             daemon.execute(call, "nbd-server-stop", Map.of());
         }
-        while (exported(call).isPresent()) {
-            call.check("closing the export");
-            LockSupport.parkNanos(POLL.toNanos());
-        }
+        POLL.until(call, "closing the export", () -> exported(call).isEmpty());
     }
 
     boolean servesFront(Call call) throws HostException {
@@ -433,10 +431,7 @@ final class CoreDaemon {
         if (exports(call).contains(name)) {
             daemon.execute(call, "block-export-del", Map.of("id", name, "mode", "hard"));
         }
-        while (exports(call).contains(name)) {
-            call.check("closing the export of " + name);
-            LockSupport.parkNanos(POLL.toNanos());
-        }
+        POLL.until(call, "closing the export of " + name, () -> !exports(call).contains(name));
         drop(name, call);
     }
 

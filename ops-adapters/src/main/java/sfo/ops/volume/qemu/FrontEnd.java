@@ -9,13 +9,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.nbd.NbdDevices;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
@@ -92,7 +92,7 @@ final class FrontEnd {
             daemon.execute(call, "block_resize", Map.of("node-name", "volume", "size", bytes));
             while (Files.size(file()) < bytes) { // FUSE caches the size for a second.
                 call.check("waiting for " + file() + " to grow");
-                LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+                Poll.every(Duration.ofMillis(20)).pause();
             }
         } catch (IOException e) {
             throw new HostException("cannot read " + file() + ": " + e.getMessage(), e);

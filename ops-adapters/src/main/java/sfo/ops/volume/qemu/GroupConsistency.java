@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.volume.state.RecordStamps;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
@@ -35,7 +35,7 @@ final class GroupConsistency {
 
     private static final Duration NFT_TIMEOUT = Duration.ofSeconds(1);
 
-    private static final Duration POLL = Duration.ofMillis(20);
+    private static final Poll POLL = Poll.every(Duration.ofMillis(20));
 
     private final QemuVolumes sides;
     private final Exec exec;
@@ -147,7 +147,7 @@ final class GroupConsistency {
                                     + " s for volume " + other.name
                                     + ", whose primary has not reconnected; a group's replicas must stay crash-consistent with each other");
                 }
-                LockSupport.parkNanos(POLL.toNanos());
+                POLL.pause();
             }
         }
     }

@@ -3,12 +3,12 @@ package sfo.ops.volume.qemu;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.volume.qemu.rules.Bitmaps;
 import sfo.ops.volume.qemu.rules.Job;
 import sfo.ops.volume.qemu.rules.ResyncRules;
@@ -81,7 +81,7 @@ final class Resync {
         while (thread.isAlive() && thread != Thread.currentThread()) {
             side.jobs.endJobs(call);
             call.check("stopping the resync of " + side.name);
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
+            Poll.QUICKLY.pause();
         }
     }
 
@@ -127,10 +127,11 @@ final class Resync {
                 side.jobs.endJobs(call);
                 copyDirty(false, call);
                 side.jobs.startMirror(false, begun.volume().mode(), call);
-                while (side.jobs.mirror(call) == Job.COPYING && !stopped) {
-                    call.check("starting the mirror of " + side.name);
-                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
-                }
+                Poll.every(Duration.ofMillis(2))
+                        .until(
+                                call,
+                                "starting the mirror of " + side.name,
+                                () -> side.jobs.mirror(call) != Job.COPYING || stopped);
                 if (side.jobs.mirror(call) != Job.READY) {
                     throw new HostException("the mirror failed immediately after starting");
                 }

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -17,6 +16,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Exec.Output;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.ToolOutput;
 import sfo.ops.exec.Tools;
 
@@ -81,12 +81,9 @@ final class IscsiSessions {
         if (node(call, lun, EXISTS, "--login").exit() == EXISTS && !ours) {
             forget(session, lun);
         }
-        while (!Files.exists(disk)) {
-            if (call.left().isZero()) {
-                throw new HostException(disk + " did not appear, though this host is logged in to " + lun.group(2)
-                        + "; to list the target's LUNs, run: iscsiadm -m session -P 3");
-            }
-            LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+        if (!Poll.every(Duration.ofMillis(20)).within(call, () -> Files.exists(disk))) {
+            throw new HostException(disk + " did not appear, though this host is logged in to " + lun.group(2)
+                    + "; to list the target's LUNs, run: iscsiadm -m session -P 3");
         }
     }
 

@@ -9,13 +9,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.DiskIdFile;
 import sfo.ops.volume.Mirror;
@@ -238,7 +238,7 @@ public final class SharedDisk implements Mirror, Adapter<PrimaryVolume> {
                 if (System.nanoTime() > patience || call.left().isZero()) {
                     throw e;
                 }
-                LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+                Poll.every(Duration.ofMillis(50)).pause();
             }
         }
     }

@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -26,6 +25,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Native;
 import sfo.ops.exec.PidFile;
+import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.exec.ReplacedCode;
 
@@ -37,7 +37,7 @@ import sfo.ops.exec.ReplacedCode;
 public final class StorageDaemon {
     public static final String TOOL = "qemu-storage-daemon";
     private static final Logger LOG = LoggerFactory.getLogger(StorageDaemon.class);
-    private static final Duration POLL = Duration.ofMillis(2);
+    private static final Poll POLL = Poll.every(Duration.ofMillis(2));
     /** How long to wait before checking for a failed start. A healthy daemon answers within this time. */
     private static final Duration HEALTHY = Duration.ofMillis(500);
     /**
@@ -159,7 +159,7 @@ public final class StorageDaemon {
                 throw new HostException(
                         TOOL + ", the " + name + " daemon of " + folder + ", exited immediately: " + lastWords());
             }
-            LockSupport.parkNanos(POLL.toNanos());
+            POLL.pause();
         }
     }
 
@@ -276,7 +276,7 @@ public final class StorageDaemon {
                     forced = true;
                 }
                 call.check("stopping the " + name + " daemon, process " + process.pid());
-                LockSupport.parkNanos(POLL.toNanos());
+                POLL.pause();
             }
         }
         try {
