@@ -114,8 +114,8 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     private final ActorRef<DrillTimer.Command> drills;
     private final ActorRef<Ticker.Command> ticker;
     private final Map<String, ActorRef<GroupMember.Command>> members = new HashMap<>();
-    private final Map<String, AskReplica> replicas = new HashMap<>();
-    private final Map<String, CompletableFuture<SurveyView>> surveys = new HashMap<>();
+    private final Replies<List<String>, MirrorMessage.ReplicaCreated> replicas = new Replies<>();
+    private final Replies<String, SurveyView> surveys = new Replies<>();
 
     public static Behavior<Object> create(GroupEnvironment around) {
         return Behaviors.setup(context -> new Groups(context, around));
@@ -314,9 +314,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 surveyed(c.storage(), c.group(), survey -> c.reply().complete(survey));
             } else {
                 String id = UUID.randomUUID().toString();
-                // Forget the earlier requests that timed out without an answer.
-                surveys.values().removeIf(CompletableFuture::isDone);
-                surveys.put(id, c.reply());
+                surveys.expect(id, c.reply());
                 around.peers()
                         .tell(c.appliance(), new SurveyMessage.AskSurvey(around.self(), id, c.storage(), c.group()));
             }
@@ -324,32 +322,20 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     }
 
     private Effect<RegistryEvent, Known> surveyAnswered(Known known, SurveyMessage.Survey m) {
-        return Effect().none().thenRun(s -> {
-            CompletableFuture<SurveyView> asked = surveys.remove(m.id());
-            if (asked != null) {
-                asked.complete(m.survey());
-            }
-        });
+        return Effect().none().thenRun(s -> surveys.complete(m.id(), m.survey()));
     }
 
     private void askReplica(AskReplica c) {
-        replicas.put(
-                c.appliance() + " " + c.request().group() + " " + c.volume().name(), c);
+        replicas.expect(List.of(c.appliance(), c.request().group(), c.volume().name()), c.reply(), c.onWorking());
         around.peers().tell(c.appliance(), c.request());
     }
 
     private void replicaCreated(MirrorMessage.ReplicaCreated m) {
-        AskReplica asked = replicas.remove(m.from() + " " + m.group() + " " + m.volume());
-        if (asked != null) {
-            asked.reply().complete(m);
-        }
+        replicas.complete(List.of(m.from(), m.group(), m.volume()), m);
     }
 
     private void replicaWorking(MirrorMessage.ReplicaWorking m) {
-        AskReplica asked = replicas.get(m.from() + " " + m.group() + " " + m.volume());
-        if (asked != null) {
-            asked.onWorking().run();
-        }
+        replicas.onWorking(List.of(m.from(), m.group(), m.volume()));
     }
 
     /** @param withStorage whether to also discover storage */

@@ -15,11 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import sfo.agent.rules.member.replication.Assignment;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -59,7 +54,7 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
     private final Map<String, Assignment> groups = new HashMap<>();
     private final Set<String> running = new HashSet<>();
     private final Map<String, String> errors = new HashMap<>();
-    private final Map<String, CompletableFuture<MirrorMessage.ReplicaResized>> asked = new ConcurrentHashMap<>();
+    private final Replies<String, MirrorMessage.ReplicaResized> asked = new Replies<>();
 
     static Behavior<Command> create(GroupEnvironment around) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new GrowthFinisher(context, timers, around)));
@@ -132,7 +127,7 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
 
     private Behavior<Command> peerSays(MirrorMessage message) {
         if (message instanceof MirrorMessage.ReplicaResized m) {
-            Optional.ofNullable(asked.get(m.id())).ifPresent(answer -> answer.complete(m));
+            asked.complete(m.id(), m);
         } else if (message instanceof MirrorMessage.ResizeReplica m) {
             Assignment assignment = groups.get(m.group());
             boolean stored = assignment != null
@@ -194,33 +189,14 @@ final class GrowthFinisher extends AbstractBehavior<GrowthFinisher.Command> {
                     .findFirst()
                     .orElseThrow(() -> new HostException("no other member has a replica"));
             String id = UUID.randomUUID().toString();
-            CompletableFuture<MirrorMessage.ReplicaResized> answer = new CompletableFuture<>();
-            asked.put(id, answer);
-            try {
-                around.peers()
-                        .tell(
-                                peer,
-                                new MirrorMessage.ResizeReplica(
-                                        around.self(),
-                                        assignment.group().name(),
-                                        id,
-                                        volume,
-                                        assignment.claim(),
-                                        link));
-                MirrorMessage.ReplicaResized resized = answer.get(ANSWER.toMillis(), TimeUnit.MILLISECONDS);
-                if (resized.refused().isPresent()) {
-                    throw new HostException(
-                            peer + " refused: " + resized.refused().get());
-                }
-                return resized.target();
-            } catch (TimeoutException | ExecutionException e) {
-                throw new HostException(peer + " is not responding", e);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new HostException("the agent is stopping", e);
-            } finally {
-                asked.remove(id);
+            var request = new MirrorMessage.ResizeReplica(
+                    around.self(), assignment.group().name(), id, volume, assignment.claim(), link);
+            MirrorMessage.ReplicaResized resized =
+                    asked.ask(id, () -> around.peers().tell(peer, request), ANSWER, peer + " is not responding");
+            if (resized.refused().isPresent()) {
+                throw new HostException(peer + " refused: " + resized.refused().get());
             }
+            return resized.target();
         }
     }
 }

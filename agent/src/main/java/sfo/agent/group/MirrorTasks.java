@@ -3,14 +3,8 @@ package sfo.agent.group;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import sfo.agent.rules.member.core.Link;
 import sfo.agent.rules.member.replication.MirrorInput;
@@ -36,7 +30,7 @@ final class MirrorTasks {
     private final GroupEnvironment around;
 
     /** The answers that {@link MirrorTask.Connect} tasks await from their replicas, by target. */
-    private final Map<Target, CompletableFuture<Optional<String>>> begun = new ConcurrentHashMap<>();
+    private final Replies<Target, Optional<String>> begun = new Replies<>();
 
     MirrorTasks(GroupEnvironment around) {
         this.around = around;
@@ -173,29 +167,19 @@ final class MirrorTasks {
 
     private void askToBegin(MirrorMessage.TargetOpened opened, Volume volume, Target target) throws HostException {
         String peer = opened.from();
-        CompletableFuture<Optional<String>> answer = new CompletableFuture<>();
-        begun.put(target, answer);
-        try {
-            around.peers()
-                    .tell(
-                            peer,
-                            new MirrorMessage.Begins(around.self(), opened.group(), volume, opened.claim(), target));
-            Optional<String> refused = answer.get(BEGIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-            if (refused.isPresent()) {
-                throw new HostException(peer + " refused: " + refused.get());
-            }
-        } catch (TimeoutException | ExecutionException e) {
-            throw new HostException(peer + " did not confirm that its replica may be overwritten", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new HostException("the agent is stopping", e);
-        } finally {
-            begun.remove(target);
+        var request = new MirrorMessage.Begins(around.self(), opened.group(), volume, opened.claim(), target);
+        Optional<String> refused = begun.ask(
+                target,
+                () -> around.peers().tell(peer, request),
+                BEGIN_TIMEOUT,
+                peer + " did not confirm that its replica may be overwritten");
+        if (refused.isPresent()) {
+            throw new HostException(peer + " refused: " + refused.get());
         }
     }
 
     void onBegun(MirrorMessage.Begun answer) {
-        Optional.ofNullable(begun.get(answer.target())).ifPresent(waiting -> waiting.complete(answer.refused()));
+        begun.complete(answer.target(), answer.refused());
     }
 
     /** Disconnects the volume's mirror. The stage's value is the error, or empty. */

@@ -1,10 +1,8 @@
 package sfo.agent.group;
 
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import sfo.ops.api.HostException;
 import sfo.protocol.model.Volume;
@@ -18,7 +16,7 @@ import sfo.protocol.peer.PeerMessage;
 public final class ReplicaChecksums implements PeerSums {
     private final String self;
     private final BiConsumer<String, PeerMessage> send;
-    private final Map<String, CompletableFuture<List<Long>>> pending = new ConcurrentHashMap<>();
+    private final Replies<String, List<Long>> pending = new Replies<>();
 
     ReplicaChecksums(String self, BiConsumer<String, PeerMessage> send) {
         this.self = self;
@@ -29,19 +27,15 @@ public final class ReplicaChecksums implements PeerSums {
     public CompletableFuture<List<Long>> ask(String appliance, String group, Volume volume, long first, int count) {
         CompletableFuture<List<Long>> reply = new CompletableFuture<>();
         String id = UUID.randomUUID().toString();
-        pending.values().removeIf(CompletableFuture::isDone);
-        pending.put(id, reply);
+        pending.expect(id, reply);
         send.accept(appliance, new MirrorMessage.AskSums(self, group, volume, id, first, count));
         return reply;
     }
 
     void onAnswer(MirrorMessage.Sums answer) {
-        CompletableFuture<List<Long>> reply = pending.remove(answer.id());
-        if (reply != null) {
-            answer.refused()
-                    .ifPresentOrElse(
-                            why -> reply.completeExceptionally(new HostException(why)),
-                            () -> reply.complete(answer.sums()));
-        }
+        answer.refused()
+                .ifPresentOrElse(
+                        why -> pending.fail(answer.id(), new HostException(why)),
+                        () -> pending.complete(answer.id(), answer.sums()));
     }
 }
