@@ -1,6 +1,6 @@
 /*
  * Overwrites a block so that the file system has nothing left to write afterwards. Any later write to the device is then
- * somebody else's. An ordinary write changes the file's timestamps, which reach their place up to two minutes later.
+ * somebody else's. An ordinary write changes the file's timestamps, which reach their place minutes later.
  */
 #include <libgen.h>
 #include <linux/magic.h>

@@ -4,11 +4,11 @@ import java.time.Duration;
 
 /**
  * Decides whether a volume is in use, so that probes let an idle disk spin down. A probe's own write causes a little
- * more I/O for up to two minutes, which must not count as use. Times are monotonic nanoseconds.
+ * more I/O for up to 150 s on XFS, which must not count as use. Times are monotonic nanoseconds.
  */
 final class IdleDisk {
     static final Duration AWAKE = Duration.ofMinutes(10);
-    static final Duration SETTLE = Duration.ofMinutes(2);
+    static final Duration SETTLE = Duration.ofMinutes(3);
     /** The most sectors that the probes themselves can transfer in one interval. Anything more counts as use. */
     static final long NOISE = 2048;
 

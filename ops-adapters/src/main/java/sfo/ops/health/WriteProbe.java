@@ -216,6 +216,10 @@ final class WriteProbe {
         if (quietly) {
             writtenAt = counter();
             idle.onWrittenQuietly(writtenAt);
+        } else if (use == Use.DOUBTFUL) {
+            // Without a request in flight, the replica has whatever the disk had a moment ago.
+            Optional<VolumeProgress> counted = read(disk, 0).filter(any -> !waitsForDevice());
+            progress = counted.or(() -> progress);
         }
         // A full volume counts as working: it needs no repair, and the standby's replica is just as full.
         boolean works = cause.isEmpty() || cause.startsWith("No space left") || cause.contains("quota exceeded");
