@@ -217,6 +217,45 @@ class DrbdDisksIT extends Scenario {
         records.verify(b);
     }
 
+    /** DRBD ends its write hold if the disk is gone, and acknowledges the write that was waiting for the replica. */
+    @Test
+    void aPrimaryThatLosesItsDiskWithItsLinkKeepsASplitBrainCopy() {
+        serve(Machines.withDisks(32).nodes("a", "b", "w").tools("fence_dummy").beforeStart(FenceDevices::install));
+        a.sfo.must("cdp create demo/tank --engine drbd"
+                + Machines.backings(cluster, a.disk().device()));
+        a.sfo.must("group set demo --auto-failover on");
+        a.sfo.await("every link holds writes", Status::holdsWrites);
+        cluster.awaitReady(a);
+        records.writeAndVerify(a);
+        a.sh("dd if=/dev/zero of=" + TANK + "/blocks bs=4k count=8 conv=fsync");
+
+        // Without the other agents, no majority releases the writes.
+        List.of(b, cluster.node("w")).forEach(Node::killAgent);
+        a.sfo.awaitReason("MEMBER-SILENT");
+        failSuperblock();
+        lan().unplug(b, Switch.storage(b));
+        String acknowledged = a.sh("""
+                for i in 0 1 2 3 4 5 6 7; do
+                    echo held-write-$i | dd of=%s/blocks bs=4k seek=$i conv=sync,notrunc oflag=direct status=none || break
+                    echo held-write-$i
+                done""".formatted(TANK));
+        assertThat(acknowledged.lines()).containsExactly("held-write-0");
+        a.sfo.awaitSync("FAILED");
+        a.cutPower();
+        a.disk().repair();
+        lan().heal();
+
+        List.of(b, cluster.node("w")).forEach(Node::start);
+        b.sfo.awaitServing();
+        records.writeAndVerify(b);
+        awaitStandbyWith("MIRROR-DIVERGED");
+        b.sfo.must("undo demo --accept-loss -y");
+        Wait.until(
+                "a split-brain copy has the write",
+                () -> a.succeeds(
+                        "grep -rqaF --include='tank.kept-*' --exclude='*.unfinished' held-write-0 '" + a.data() + "'"));
+    }
+
     @Test
     void theCurrentCopyIsServedAfterBothDisksHaveFailed() {
         serveTank();

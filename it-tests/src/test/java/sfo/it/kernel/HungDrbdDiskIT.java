@@ -10,6 +10,7 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.host.Health;
 import sfo.it.cluster.machine.LeaseModules;
+import sfo.protocol.model.Engine;
 import sfo.testing.LongTest;
 
 /** With a lease and the replica vote, the standby takes over from a hung disk, which is never detached by force. */
@@ -21,15 +22,7 @@ class HungDrbdDiskIT extends Scenario {
 
     @Test
     void theStandbyTakesOverAndTheApplianceRejoins() {
-        serve(Machines.withDisks(32)
-                .nodes("a", "b", Cluster.WITNESS)
-                .group("--lease 5")
-                .beforeStart(LeaseModules::install));
-        a.sfo.must("cdp create demo/tank --engine drbd"
-                + Machines.backings(cluster, a.disk().device()));
-        a.sfo.must("group set demo --auto-failover on");
-        Health.awaitReplicaVote(cluster, a);
-        records.writeAndVerify(a);
+        serveOn(Engine.DRBD);
 
         // The handover is automatic, and the disk recovers.
         long hungAt = hang(a);
@@ -51,6 +44,25 @@ class HungDrbdDiskIT extends Scenario {
         records.verify(b);
     }
 
+    /** The same machines and fault, as a reference for the time that DRBD needs. */
+    @Test
+    void theStandbyTakesOverOnTheBuiltinMirror() {
+        serveOn(Engine.BUILTIN);
+        awaitService(b, hang(a), "built-in mirror, automatic");
+    }
+
+    private void serveOn(Engine engine) {
+        serve(Machines.withDisks(32)
+                .nodes("a", "b", Cluster.WITNESS)
+                .group("--lease 5")
+                .beforeStart(LeaseModules::install));
+        a.sfo.must("cdp create demo/tank --size 28M --engine " + engine.word()
+                + Machines.backings(cluster, a.disk().device()));
+        a.sfo.must("group set demo --auto-failover on");
+        Health.awaitReplicaVote(cluster, a);
+        records.writeAndVerify(a);
+    }
+
     private static long hang(Node active) {
         active.disk().hang();
         long hungAt = System.nanoTime();
@@ -59,12 +71,16 @@ class HungDrbdDiskIT extends Scenario {
     }
 
     private void awaitTakeover(Node hung, Node standby, long hungAt, String how) {
+        awaitService(standby, hungAt, "DRBD, " + how);
+        assertThat(hung.output("cat", "/proc/drbd")).contains("ro:Primary/Unknown", "ds:UpToDate/");
+    }
+
+    private void awaitService(Node standby, long hungAt, String how) {
         standby.sfo.awaitServing();
         System.out.printf(
-                "hung DRBD disk, %s: served again after %d ms%n",
+                "hung disk (%s): served again after %d ms%n",
                 how, Duration.ofNanos(System.nanoTime() - hungAt).toMillis());
         records.writeAndVerify(standby);
-        assertThat(hung.output("cat", "/proc/drbd")).contains("ro:Primary/Unknown", "ds:UpToDate/");
     }
 
     private void awaitStandby(Node former, Node active) {

@@ -41,6 +41,54 @@ class RestoredMachineIT extends Scenario {
     }
 
     @Test
+    void writesWithoutAnAgentCountAndTheStandbyCanReplaceOldDataThatIsServed() {
+        serve(on(Engine.BUILTIN));
+        writeOn(a, b);
+        a.killAgent();
+        Backup backup = Backup.withoutAgent(a);
+        long index = stampedIndex(a);
+        until("the progress rises without an agent", () -> {
+            records.writeAndVerify(a);
+            return stampedIndex(a) > index + 4;
+        });
+        backup.restoreMachine();
+        yieldsOnceStarted(a);
+
+        serveOldDataAlone(b, "only-on-the-standby");
+        b.cutPower();
+        a.sfo.whenReady("failover demo --accept-loss -y");
+        assertThat(a.succeeds("test -e " + TANK + "/only-on-the-standby")).isTrue();
+        cluster.start();
+        a.sfo.awaitDryRun(reply -> reply.codes().contains("MIRROR-DIVERGED"), "move demo --to b");
+        a.sfo.must("undo demo --accept-loss -y");
+        cluster.awaitReady(a);
+        assertThat(a.succeeds("test -e " + TANK + "/only-on-the-standby")).isTrue();
+        assertSplitBrainCopyHas(b, "written-on-old-data");
+    }
+
+    @Test
+    void aRestoredWitnessDoesNotElectAnOutdatedStandby() {
+        serve(on(Engine.BUILTIN).automatic());
+        Node witness = cluster.node(Cluster.WITNESS);
+        awaitProtected(a);
+        writeOn(a, witness);
+        Backup backup = new Backup(witness);
+        b.cutPower();
+        writeOn(a, witness);
+
+        // The restored witness has a record that names b as up to date, until it hears from a.
+        backup.restoreMachine();
+        witness.start();
+        a.sfo.awaitServing();
+        writeOn(a, witness);
+        a.cutPower();
+        b.start();
+        b.sfo.awaitCheck(check ->
+                check.codes().contains("MIRROR-BEHIND") && !check.codes().contains("NO-MAJORITY"));
+        b.sfo.refused("MIRROR-BEHIND", "failover demo -y");
+    }
+
+    @Test
     void aPairOnDrbd() {
         restoresAPair(Engine.DRBD);
     }
@@ -106,6 +154,11 @@ class RestoredMachineIT extends Scenario {
         Node standby = cluster.peerOf(active);
         writeOn(active, standby);
         restore.run();
+        yieldsOnceStarted(active);
+    }
+
+    private void yieldsOnceStarted(Node active) {
+        Node standby = cluster.peerOf(active);
         cluster.start();
         standby.sfo.awaitReason(OUTDATED);
         standby.sfo.follow(active.sfo.refused(OUTDATED, "resume demo"), OUTDATED);
@@ -160,11 +213,17 @@ class RestoredMachineIT extends Scenario {
         assertSplitBrainCopyHas(standby, "given-up");
     }
 
-    /** The restored appliance knows nothing newer, and its own writes soon take its progress past the replica's. */
     private void keepsTheNewerReplicaOfAnOwnerThatResumedAlone(Node active) {
+        serveOldDataAlone(active, "unknown-to-the-owner");
+        active.sfo.must("undo demo --accept-loss -y");
+        assertSplitBrainCopyHas(cluster.peerOf(active), "unknown-to-the-owner");
+    }
+
+    /** The restored appliance knows nothing newer, and its own writes soon take its progress past the replica's. */
+    private void serveOldDataAlone(Node active, String lostLetter) {
         Node standby = cluster.peerOf(active);
         Backup backup = new Backup(active);
-        writeLetter(active, standby, "unknown-to-the-owner");
+        writeLetter(active, standby, lostLetter);
         long newest = storedIndex(standby);
         standby.cutPower();
         backup.restoreMachine();
@@ -172,12 +231,11 @@ class RestoredMachineIT extends Scenario {
         active.sfo.awaitWaiting("sfo resume demo");
         active.sfo.must("resume demo");
         records = new LocalRecords(TANK);
+        writeLetter(active, active, "written-on-old-data");
         writeUntil(active, active, newest + 4);
         cluster.start();
         standby.sfo.awaitSync("SOLO");
         active.sfo.awaitDryRun(reply -> reply.codes().contains("MIRROR-DIVERGED"), "move demo --to " + standby);
-        active.sfo.must("undo demo --accept-loss -y");
-        assertSplitBrainCopyHas(standby, "unknown-to-the-owner");
     }
 
     private void restoresAfterASitePowerCut() {
@@ -241,6 +299,11 @@ class RestoredMachineIT extends Scenario {
         return Json.read(text, JsonNode.class).at("/known/volumes/tank/index").asLong();
     }
 
+    private static long stampedIndex(Node active) {
+        return Long.parseLong(active.sh("head -n 1 " + TANK + "/.sfo/progress | cut -d ' ' -f 2")
+                .strip());
+    }
+
     private static String emptyDataDirectory(Node node) {
         return "find '" + node.data() + "' -mindepth 1 -delete";
     }
@@ -252,13 +315,31 @@ class RestoredMachineIT extends Scenario {
         private final Path disk;
 
         Backup(Node node) {
+            this(node, true);
+        }
+
+        private Backup(Node node, boolean hasAgent) {
             this.node = node;
             this.directory = node.home().resolve("backup.tar");
             this.disk = node.home().resolve("backup.img");
-            node.signalAgent("STOP");
+            if (hasAgent) {
+                node.signalAgent("STOP");
+            }
             node.sh("tar --sparse --exclude='*.kept-*' -cf '" + directory + "' -C '" + node.data() + "' .");
-            node.disk().drive().copyFlushed(disk);
-            node.signalAgent("CONT");
+            if (hasDisk()) {
+                node.disk().drive().copyFlushed(disk);
+            }
+            if (hasAgent) {
+                node.signalAgent("CONT");
+            }
+        }
+
+        static Backup withoutAgent(Node node) {
+            return new Backup(node, false);
+        }
+
+        private boolean hasDisk() {
+            return !node.toString().equals(Cluster.WITNESS);
         }
 
         void restoreDisk() {
@@ -271,7 +352,11 @@ class RestoredMachineIT extends Scenario {
         }
 
         void restoreMachine() {
-            restoreDisk();
+            if (hasDisk()) {
+                restoreDisk();
+            } else {
+                node.cutPower();
+            }
             node.boot();
             node.sh(emptyDataDirectory(node) + "; tar -xf '" + directory + "' -C '" + node.data() + "'; sync -f '"
                     + node.data() + "'");

@@ -189,9 +189,15 @@ class ReplicaVoteIT extends Scenario {
     }
 
     @Test
-    void disablingTheMirrorReleasesWritesThatThePolicyBlocks() {
+    void blockedWritesContinueWhenTheStandbyRebootsOrTheMirrorIsDisabled() {
         serve(realServers().volume("--size 96M --on-link-loss block"));
         RunningClient writer = cluster.startWriter("records");
+        b.cutPower();
+        a.sfo.awaitSync("BLOCKED");
+        b.start();
+        writer.awaitWrite();
+        cluster.awaitReady(a);
+
         b.cutPower();
         a.sfo.awaitReason("NOT-SERVED");
         a.sfo.must("cdp disable demo/tank -y");
