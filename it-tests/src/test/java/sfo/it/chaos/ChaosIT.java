@@ -40,6 +40,15 @@ class ChaosIT extends Scenario {
         assertThat(checker.all("verify")).hasSize(4);
     }
 
+    @Test
+    void survivesTwoEpisodesOnDrbd() throws Exception {
+        Checker checker = Chaos.run(Engine.DRBD, Chaos.Fencing.LEASE, Duration.ofMinutes(10), 41, 4, 5);
+
+        assertThat(checker.violations()).isEmpty();
+        assertThat(checker.all("episode")).hasSize(2).allMatch(Event::ok);
+        assertThat(Report.succeeded(checker, "write")).isPositive();
+    }
+
     /** Negative controls: the test itself causes each kind of violation, and the checker must detect it. */
     @Test
     void everyCheckFailsOnASabotagedSite(@TempDir Path directory) throws Exception {
