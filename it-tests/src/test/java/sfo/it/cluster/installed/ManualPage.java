@@ -58,6 +58,10 @@ public final class ManualPage {
         return new ManualPage(find("(?s)\n##+ " + Pattern.quote(heading) + "(.*?)(\n##|$)", text));
     }
 
+    public String text() {
+        return text;
+    }
+
     /** The steps that have not run yet. */
     public List<Step> steps() {
         return List.copyOf(remaining);
