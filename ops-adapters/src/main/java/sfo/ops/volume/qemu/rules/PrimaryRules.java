@@ -176,10 +176,13 @@ public final class PrimaryRules {
                 .then(END_LINK);
     }
 
-    /** Lets the writes complete that the policy BLOCK is holding for a replica that no longer exists. */
+    /**
+     * Lets the writes complete that the policy BLOCK is holding for a replica that no longer exists. A connection that is
+     * still open is shut down first, or QEMU would wait for it to return while it cancels the job.
+     */
     public static Decision stopWaiting(CopyFacts facts) {
         return facts.record().sync() == Sync.BLOCKED
-                ? Decision.store(facts.in(Sync.SOLO, facts.record().since())).then(END_LINK)
+                ? Decision.store(facts.in(Sync.SOLO, facts.record().since())).then(REPORT_LINK_DOWN, END_LINK)
                 : Decision.keep(facts);
     }
 }
