@@ -163,7 +163,8 @@ public class MovePreparationTest {
         Claim offer = a.effects(MemberEffect.OpenTargets.class).get(0).offer();
         List<Target> targets = List.of(new Target("tank", "10.0.0.1", 10_809, "export"));
         a.on(new Input.TargetsOpened(offer, targets, ""));
-        OneMember b = OneMember.of("b", GROUP, A1).hears(sent(a, GroupMessage.OfferPermit.class));
+        OneMember b =
+                OneMember.of("b", GROUP, A1).hears(Sample.busy("a", A1)).hears(sent(a, GroupMessage.OfferPermit.class));
         a.hears(sent(b, GroupMessage.AskPermit.class))
                 .on(new Input.PermitStored(new SagaEvent.Permitted(4, offer, targets, 15_000, Sample.NOON)));
         b.hears(sent(a, GroupMessage.Permit.class));

@@ -584,7 +584,7 @@ class PermitTest {
     }
 
     private static OneMember offered(OneMember a) {
-        return a.hears(new GroupMessage.OfferPermit("b", "files", OFFER));
+        return a.hears(Sample.busy("b", B2)).hears(new GroupMessage.OfferPermit("b", "files", OFFER));
     }
 
     private static String nonce(OneMember a) {
@@ -600,6 +600,18 @@ class PermitTest {
     }
 
     private static final String LATE = "the handover permit reached a too late or was a duplicate";
+
+    @Test
+    void refusesPermitUntilAHeartbeatHasSaidHowFarTheReplicasMustBe() {
+        OneMember a = a().hears(new GroupMessage.OfferPermit("b", "files", OFFER));
+        a.hears(permitFor(nonce(a)));
+
+        assertThat(a.events()).isEmpty();
+        assertThat(a.sent())
+                .extracting(MemberEffect.Send::message)
+                .singleElement()
+                .isInstanceOf(GroupMessage.NotOpened.class);
+    }
 
     @Test
     void requestsPermitPreparesAndOpensWithinItsValidity() {
