@@ -109,7 +109,8 @@ public final class Streaming implements AutoCloseable {
     /** Kills the command and its descendants. */
     @Override
     public void close() {
-        List<ProcessHandle> started = process.descendants().toList();
+        // The descendants are looked up by process ID, which another process may have once this one has ended.
+        List<ProcessHandle> started = process.isAlive() ? process.descendants().toList() : List.of();
         process.destroyForcibly();
         started.forEach(ProcessHandle::destroyForcibly);
     }
