@@ -1,6 +1,7 @@
 package sfo.agent.journal;
 
 import java.io.File;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
@@ -10,6 +11,7 @@ import org.iq80.leveldb.DB;
 import org.iq80.leveldb.DBException;
 import org.iq80.leveldb.DBFactory;
 import org.iq80.leveldb.Options;
+import org.iq80.leveldb.ReadOptions;
 import org.iq80.leveldb.Snapshot;
 import org.iq80.leveldb.WriteOptions;
 import org.iq80.leveldb.impl.DbConstants;
@@ -90,6 +92,22 @@ final class JavaLevelDb implements DBFactory {
         Database(Options options, File directory) throws IOException {
             super(options, directory);
             this.directory = directory.toPath();
+        }
+
+        /**
+         * Reads again if a table has disappeared. The Java port does not keep a read's tables from being deleted by a
+         * background compaction. A table that is really missing fails the second read too.
+         */
+        @Override
+        public byte @Nullable [] get(byte[] key, ReadOptions options) {
+            try {
+                return super.get(key, options);
+            } catch (RuntimeException e) {
+                if (e.getCause() instanceof FileNotFoundException) {
+                    return super.get(key, options);
+                }
+                throw e;
+            }
         }
 
         /**
