@@ -184,7 +184,8 @@ class SimulationTest {
                 1_333_031_089L,
                 10_000_000_115L,
                 10_000_000_251L,
-                10_010_359_090L
+                10_010_359_090L,
+                196_552_424L
             })
     void invariantsHoldForRegressionSeeds(long seed) {
         assertThat(Simulation.run(new Rules(), seed).violation()).isEmpty();

@@ -118,7 +118,7 @@ public final class ChangeReplication {
 
     /**
      * Raises the version, because a member has another definition with the same number. That happens if this
-     * appliance's journal has gone back in time.
+     * appliance's journal has gone back in time. Every member must then store the new version.
      */
     private void renumber(Optional<ChangeState.Replicating> waiting) {
         if (context.isActive()
@@ -126,7 +126,7 @@ public final class ChangeReplication {
                 && (waiting.isPresent() || operation.isIdle())) {
             context.define(context.definition().above(context.journal().version()));
             waiting.ifPresent(state -> operation.enter(new ChangeState.Replicating(
-                    state.before(), context.journal().version(), state.missing(), state.answer())));
+                    state.before(), context.journal().version(), context.otherMembers(), state.answer())));
         }
     }
 
