@@ -279,7 +279,9 @@ final class Node {
         pendingCrash.ifPresent(number -> {
             long millis = number * 15L;
             world.later(millis, number % 3 == 0 ? this::killAgent : this::powerCut);
-            world.later(millis + 500 + number % 7 * 3_000L, () -> {
+            long repair = millis + 500 + number % 7 * 3_000L;
+            world.crashRepairedAt = Math.max(world.crashRepairedAt, world.now() + repair);
+            world.later(repair, () -> {
                 powerOn();
                 startAgent();
             });

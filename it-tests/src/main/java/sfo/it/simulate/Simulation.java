@@ -257,7 +257,8 @@ final class Simulation {
         long end = world.now() + last + SETTLE_LIMIT;
         long settledSince = world.now() + last + 1_000;
         world.runUntil(settledSince);
-        while (world.now() < end && world.now() - settledSince < STABLE_FOR) {
+        while (world.now() < Math.max(end, world.crashRepairedAt + SETTLE_LIMIT)
+                && world.now() - settledSince < STABLE_FOR) {
             world.runUntil(world.now() + 1_000);
             settledSince = world.groups.stream().allMatch(Group::isSettled) ? settledSince : world.now();
         }

@@ -126,6 +126,8 @@ final class World {
     int recoveries;
     /** Whether an operator's action has excused a check in any group. */
     boolean excused;
+    /** When the last crash at an opening is repaired. Such a crash can follow the repair of all other faults. */
+    long crashRepairedAt;
     /** Why a group was waiting for an operator at the end of the run; empty if none was. */
     Optional<WaitReason> waits = Optional.empty();
 

@@ -185,7 +185,8 @@ class SimulationTest {
                 10_000_000_115L,
                 10_000_000_251L,
                 10_010_359_090L,
-                196_552_424L
+                196_552_424L,
+                178_632_239L
             })
     void invariantsHoldForRegressionSeeds(long seed) {
         assertThat(Simulation.run(new Rules(), seed).violation()).isEmpty();
