@@ -17,6 +17,7 @@ final class Nics {
      * the peer is in use.
      */
     private static final Set<String> PAIRS = Set.of("veth");
+    private static final int ATTEMPTS = 5;
 
     private final Ip ip;
     private final Namespace host;
@@ -77,18 +78,28 @@ final class Nics {
     List<Carried> carried(Call call) throws HostException {
         List<Carried> groups = new ArrayList<>();
         for (Namespace group : Namespace.groupHosts()) {
-            try {
-                ip.links(group, call).stream()
-                        .filter(Ip.Link::isSubinterface)
-                        .forEach(link -> groups.add(new Carried(group, link)));
-            } catch (HostException e) {
-                if (group.isSound()) {
-                    throw e;
-                }
-                // The group's namespace was removed meanwhile.
-            }
+linksIn(group, call).stream().filter(Ip.Link::isSubinterface).forEach(link -> groups.add(new Carried(group, link)));
         }
         return groups;
+    }
+
+    /**
+     * The devices of a group that may be leaving this host. The query runs in the group's namespace, where every
+     * process is killed before the namespace is removed.
+     */
+    private List<Ip.Link> linksIn(Namespace group, Call call) throws HostException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return ip.links(group, call);
+            } catch (HostException e) {
+                if (!group.isSound()) {
+                    return List.of();
+                }
+                if (attempt == ATTEMPTS || call.left().isZero()) {
+                    throw e;
+                }
+            }
+        }
     }
 
     private record Survey(List<Ip.Link> links, JsonNode routes, List<Carried> groups) {

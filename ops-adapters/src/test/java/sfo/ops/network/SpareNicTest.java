@@ -1,5 +1,7 @@
 package sfo.ops.network;
 
+import sfo.ops.exec.Exec;
+import java.util.concurrent.atomic.AtomicInteger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -130,5 +132,16 @@ class SpareNicTest extends Sandbox {
                 .extracting(NicView::device, NicView::carrier, NicView::use)
                 .containsExactlyInAnyOrder(
                         tuple("eth0", true, "has the address 10.77.0.11/24"), tuple("eth1", false, "free"));
+    }
+
+    /** A group that leaves this host kills every process in its namespace, including a query for another group. */
+    @Test
+    void aSurveySurvivesAGroupThatIsLeaving() throws Exception {
+        AtomicInteger kills = new AtomicInteger(2);
+        lan.restartAgent("b", new Exec(argv -> argv.contains(groupNamespace.toString()) && kills.getAndDecrement() > 0
+                ? List.of("sh", "-c", "kill -9 $$") : argv));
+
+        assertThat(lan.network("b").nics(call())).extracting(NicView::device).contains("eth1");
+        assertThat(kills).hasNegativeValue();
     }
 }
