@@ -120,9 +120,7 @@ public final class BusyMounts {
         for (MountTree.Entry mount : holders.mounts()) {
             // Check that the mount still exists. Detaching an earlier mount may have removed it, and its path would
             // then refer to a different mount.
-            if (OpenFiles.read(mount.process().resolve("mountinfo"))
-                    .lines()
-                    .anyMatch(line -> line.startsWith(mount.id() + " "))) {
+            if (mount.isSeenBy(mount.process())) {
                 String namespace = "--namespace=" + mount.process().resolve("ns/mnt");
                 String point = mount.point().toString();
                 // Stop mount propagation first. Otherwise, detaching a recursive bind of /dev would also unmount the

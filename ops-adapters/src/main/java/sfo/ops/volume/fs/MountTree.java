@@ -2,8 +2,8 @@ package sfo.ops.volume.fs;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,7 +19,7 @@ final class MountTree {
     /**
      * One line of mountinfo.
      *
-     * @param id the mount ID, which is unique across namespaces
+     * @param id the mount ID. The kernel reuses it, in any namespace, as soon as the mount is gone
      * @param device the file system's device number, as {@code major:minor}
      * @param tags the propagation settings, such as {@code shared:1}
      * @param process the directory in /proc of one process in the mount's namespace
@@ -44,16 +44,30 @@ final class MountTree {
             return device.equals(other.device) && root.startsWith(other.root);
         }
 
+        /** Whether this is mounted on a directory of {@code other}. */
+        boolean isChildOf(Entry other) {
+            return parent == other.id && process.equals(other.process);
+        }
+
+        /** Whether the process's namespace has this mount now, and not a later one with the same ID. */
+        boolean isSeenBy(Path viewer) {
+            try {
+                return entries(viewer).stream().anyMatch(now -> now.id == id && now.isPartOf(this));
+            } catch (IOException exited) {
+                return false;
+            }
+        }
+
         String describe() {
             return "mount " + point + (isLocal() ? "" : " in the mount namespace of " + ProcFs.name(process));
         }
     }
 
-    private final Map<Integer, Entry> entries = new LinkedHashMap<>();
+    private final List<Entry> entries = new ArrayList<>();
 
     MountTree(List<Path> processes) throws HostException {
         try {
-            read(SELF);
+            entries.addAll(entries(SELF));
         } catch (IOException e) {
             throw new HostException("cannot read /proc/self/mountinfo: " + e.getMessage(), e);
         }
@@ -67,7 +81,7 @@ final class MountTree {
                 Path namespace = namespace(process);
                 try {
                     if (seen.add(namespace)) {
-                        read(process);
+                        entries.addAll(entries(process));
                     }
                 } catch (IOException exited) {
                     seen.remove(namespace);
@@ -80,39 +94,38 @@ final class MountTree {
         return ProcFs.target(process.resolve("ns/mnt"));
     }
 
-    private void read(Path process) throws IOException {
+    private static List<Entry> entries(Path process) throws IOException {
+        List<Entry> entries = new ArrayList<>();
         for (String line : ProcFs.mountInfo(process).split("\n", -1)) {
             String[] halves = line.split(" - ", 2);
             if (halves.length == 2) {
                 String[] left = halves[0].split(" ", -1);
                 String[] right = halves[1].split(" ", -1);
-                int id = Integer.parseInt(left[0]);
-                entries.putIfAbsent(
-                        id,
-                        new Entry(
-                                id,
-                                Integer.parseInt(left[1]),
-                                left[2],
-                                Path.of(Mounts.plain(left[3])),
-                                Path.of(Mounts.plain(left[4])),
-                                List.of(left).subList(6, left.length),
-                                right[0],
-                                Mounts.plain(right[1]),
-                                Mounts.plain(right[2]),
-                                process));
+                entries.add(new Entry(
+                        Integer.parseInt(left[0]),
+                        Integer.parseInt(left[1]),
+                        left[2],
+                        Path.of(Mounts.plain(left[3])),
+                        Path.of(Mounts.plain(left[4])),
+                        List.of(left).subList(6, left.length),
+                        right[0],
+                        Mounts.plain(right[1]),
+                        Mounts.plain(right[2]),
+                        process));
             }
         }
+        return entries;
     }
 
     /** All mounts, starting with the agent's namespace. Each namespace is listed in mount order. */
     Stream<Entry> all() {
-        return entries.values().stream();
+        return entries.stream();
     }
 
     /** Whether the kernel unmounts {@code mount} together with {@code original}. */
     boolean goesWith(Entry mount, Entry original) {
-        Entry parent = entries.get(mount.parent);
-        Entry origin = entries.get(original.parent);
+        Entry parent = all().filter(mount::isChildOf).findFirst().orElse(null);
+        Entry origin = all().filter(original::isChildOf).findFirst().orElse(null);
         return mount.equals(original)
                 || (parent != null
                         && origin != null

@@ -35,19 +35,19 @@ final class OpenFiles {
         static native int close(int fd);
     }
 
-    private final Set<Integer> ids;
+    private final List<MountTree.Entry> mounts;
     private final Set<String> devices;
     private final Set<Path> targets;
 
     /** @param targets additional files to look for, named as in the links in /proc/PID/fd */
     OpenFiles(List<MountTree.Entry> mounts, Set<Path> targets) {
-        this.ids = mounts.stream().map(MountTree.Entry::id).collect(Collectors.toSet());
+        this.mounts = mounts;
         this.devices = mounts.stream().map(MountTree.Entry::device).collect(Collectors.toSet());
         this.targets = targets;
     }
 
     boolean areUsedBy(Path process) {
-        return Stream.of("cwd", "root", "exe").map(process::resolve).anyMatch(this::leadsToMount)
+        return Stream.of("cwd", "root", "exe").map(process::resolve).anyMatch(link -> leadsToMount(process, link))
                 || hasDescriptor(process)
                 || hasMapping(process);
     }
@@ -57,7 +57,8 @@ final class OpenFiles {
             return descriptors.anyMatch(link -> {
                 Path target = ProcFs.target(link);
                 return targets.contains(target)
-                        || (target.isAbsolute() && namesMount(process.resolve("fdinfo/" + link.getFileName())));
+                        || (target.isAbsolute()
+                                && namesMount(process, process.resolve("fdinfo/" + link.getFileName())));
             });
         } catch (IOException | UncheckedIOException exited) {
             return false;
@@ -69,24 +70,29 @@ final class OpenFiles {
                 .results()
                 .filter(map ->
                         devices.contains(Integer.parseInt(map.group(3), 16) + ":" + Integer.parseInt(map.group(4), 16)))
-                .anyMatch(map -> leadsToMount(process.resolve("map_files/" + map.group(1) + "-" + map.group(2))));
+                .anyMatch(map ->
+                        leadsToMount(process, process.resolve("map_files/" + map.group(1) + "-" + map.group(2))));
     }
 
-    private boolean leadsToMount(Path link) {
+    private boolean leadsToMount(Path process, Path link) {
         int fd = C.open(link.toString(), O_PATH_CLOEXEC);
         if (fd < 0) {
             return false; // The process has exited, or is a kernel thread.
         }
         try {
-            return namesMount(Path.of("/proc/self/fdinfo/" + fd));
+            return namesMount(process, Path.of("/proc/self/fdinfo/" + fd));
         } finally {
             C.close(fd);
         }
     }
 
-    private boolean namesMount(Path fdinfo) {
+    /** A mount with a matching ID is looked up again, because the ID may have passed to another mount meanwhile. */
+    private boolean namesMount(Path process, Path fdinfo) {
         Matcher id = MOUNT_ID.matcher(read(fdinfo));
-        return id.find() && ids.contains(Integer.parseInt(id.group(1)));
+        return id.find()
+                && mounts.stream()
+                        .filter(mount -> mount.id() == Integer.parseInt(id.group(1)))
+                        .anyMatch(mount -> mount.isSeenBy(process) || mount.isSeenBy(mount.process()));
     }
 
     /** Reads a file in /proc or /sys; empty if its process or device no longer exists. */

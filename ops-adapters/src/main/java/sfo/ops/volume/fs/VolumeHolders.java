@@ -43,7 +43,7 @@ record VolumeHolders(List<Path> processes, List<Entry> mounts, List<Path> loops,
                 .toList();
         List<Entry> removed = new ArrayList<>(managed);
         for (Entry mount : tree.all().toList()) {
-            boolean holds = all.stream().anyMatch(held -> held.id() == mount.id() || held.id() == mount.parent());
+            boolean holds = all.stream().anyMatch(held -> held.equals(mount) || mount.isChildOf(held));
             if (holds && removed.stream().noneMatch(other -> tree.goesWith(mount, other))) {
                 removed.add(mount);
             }

@@ -1,5 +1,8 @@
 package sfo.ops.volume.fs;
 
+import sfo.ops.volume.fs.MountTree.Entry;
+import java.util.Set;
+import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static sfo.ops.Samples.GROUP;
@@ -134,5 +137,25 @@ class BusyMountsTest extends Sandbox {
         assertThat(user.waitFor()).isEqualTo(128 + 9);
         assertThat(bystander.isAlive()).isTrue();
         Mounts.unmount(EXEC, dir.resolve("v"), call());
+    }
+
+    /** The kernel gives the ID of a mount in a namespace that has ended to the next mount, in any namespace. */
+    @Test
+    void aMountThatHasInheritedTheIdOfACopyOfTheVolumeIsNoHolder() throws Exception {
+        sh("mount -t tmpfs none v; mount -t tmpfs none other; mkdir other/below; mount -t tmpfs none other/below");
+        Path bystander = Path.of("/proc/" + start("cd other" + WAIT).pid());
+        Entry volume = mountAt("v");
+        Entry heir = mountAt("other");
+        Entry endedCopy = new Entry(
+                heir.id(), 0, volume.device(), volume.root(), volume.point(), List.of(), "tmpfs", "none", "rw", Path.of("/proc/0"));
+
+        assertThat(new OpenFiles(List.of(heir), Set.of()).areUsedBy(bystander)).isTrue();
+        assertThat(new OpenFiles(List.of(endedCopy), Set.of()).areUsedBy(bystander)).isFalse();
+        assertThat(mountAt("other/below").isChildOf(heir)).isTrue();
+        assertThat(mountAt("other/below").isChildOf(endedCopy)).isFalse();
+    }
+
+    private Entry mountAt(String point) throws Exception {
+        return new MountTree(List.of()).all().filter(mount -> mount.point().equals(dir.resolve(point))).findFirst().orElseThrow();
     }
 }
