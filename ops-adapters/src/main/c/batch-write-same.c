@@ -2,10 +2,12 @@
  * Makes WRITE SAME fast and UNMAP durable in tgtd, which has its LUNs open with O_SYNC (ADR 0010).
  *
  * For WRITE SAME, a worker thread of tgtd writes one block at a time from the same buffer. This library collects those
- * writes into large ones. A worker completes each command by taking a mutex, so the last batch is written then.
+ * writes into large ones. A worker completes each command by taking a mutex, so the last batch is written then, and the
+ * holes of an UNMAP are flushed.
  */
 #include "interpose.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdarg.h>
@@ -24,6 +26,7 @@ static __thread struct {
     off_t end;
     char *batch;
     size_t size;
+    bool has_holes;
 } run;
 
 static bool write_batch(void) {
@@ -36,19 +39,21 @@ static bool write_batch(void) {
     return true;
 }
 
-/* tgtd already considers the command successful. If the batch cannot be written, the command must not complete. */
+/* tgtd already considers the command successful. If its changes cannot be stored, the command must not complete. */
 static void end_run(void) {
-    for (bool first = true; !write_batch(); first = false) {
-        if (first) fprintf(stderr, "simple-failover: WRITE SAME is waiting, because a write failed: %m\n");
+    for (bool first = true; !write_batch() || (run.has_holes && fsync(run.fd) != 0); first = false) {
+        if (first) fprintf(stderr, "simple-failover: a command is waiting, because its change cannot be stored: %m\n");
         sleep(1);
     }
+    run.has_holes = false;
     free(run.batch);
     run.batch = NULL;
     run.source = NULL;
 }
 
 ssize_t pwrite(int fd, const void *data, size_t size, off_t offset) {
-    bool continues = data == run.source && fd == run.fd && offset == run.end && size <= LARGEST_BLOCK;
+    /* For a WRITE SAME without data, tgtd passes a null pointer, which the kernel refuses. */
+    bool continues = data && data == run.source && fd == run.fd && offset == run.end && size <= LARGEST_BLOCK;
     if (continues && (run.batch || (run.batch = malloc(BATCH_BYTES)))) {
         if (run.size + size > BATCH_BYTES && !write_batch()) {
             /* This call fails the command, so its earlier blocks may be dropped. */
@@ -73,7 +78,7 @@ ssize_t pwrite(int fd, const void *data, size_t size, off_t offset) {
 __typeof__(pwrite) pwrite64 __attribute__((alias("pwrite"), copy(pwrite)));
 
 int pthread_mutex_lock(pthread_mutex_t *mutex) {
-    if (run.source || run.batch) end_run();
+    if (run.source || run.batch || run.has_holes) end_run();
     return REAL(pthread_mutex_lock)(mutex);
 }
 
@@ -93,8 +98,17 @@ int __open_2(const char *path, int flags) {
 }
 __typeof__(__open_2) __open64_2 __attribute__((alias("__open_2"), copy(__open_2)));
 
-/* Not every file system applies O_SYNC to punching a hole. */
+/* Not every file system applies O_SYNC to punching a hole, and those that do would commit each range of an UNMAP. */
 int fallocate(int fd, int mode, off_t offset, off_t size) {
-    return REAL(fallocate)(fd, mode, offset, size) == 0 ? fsync(fd) : -1;
+    if (!run.has_holes || run.fd != fd) end_run();
+    char link[32];
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    int plain = REAL(open)(link, O_WRONLY | O_CLOEXEC);
+    int result = REAL(fallocate)(plain < 0 ? fd : plain, mode, offset, size), error = errno;
+    if (plain >= 0) close(plain);
+    run.fd = fd;
+    run.has_holes = true;
+    errno = error;
+    return result;
 }
 __typeof__(fallocate) fallocate64 __attribute__((alias("fallocate"), copy(fallocate)));

@@ -415,4 +415,18 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
         TgtControl control = new TgtControl(dir.resolve("a/servers/" + host.group + "/iscsi/control.0"));
         return ServedTarget.logins(control.targets(call()));
     }
+
+    @Test
+    void aWriteSameWithoutDataIsAnsweredAsByPlainTgt() throws Exception {
+        adapter.apply(served, call());
+        host.open();
+        try (Initiator initiator = new Initiator(host, ME, served.targets().get(0).iqn())) {
+            // Give every worker thread an earlier write.
+            for (int block = 0; block < 32; block++) {
+                assertThat(initiator.write(block)).isZero();
+            }
+            assertThat(initiator.zeroWithoutData()).isIn(0, Initiator.CHECK_CONDITION);
+            assertThat(initiator.write(0)).isZero();
+        }
+    }
 }

@@ -1,5 +1,6 @@
 package sfo.ops.share.durability;
 
+import sfo.ops.iscsi.Initiator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
@@ -83,6 +84,15 @@ class FlushCountTest extends ServedDisk {
         writes.run();
 
         assertThat(flushesOf(writes)).isBetween(20L, 24L);
+    }
+
+    @Test
+    void anUnmapOfManyRangesTakesOneCommit() throws Exception {
+        serve("ext4", ServerSettings.DEFAULT);
+        sh("head -c 2M /dev/urandom | dd of=vol/luns/vm-1 conv=notrunc,fsync status=none");
+        try (Initiator initiator = new Initiator(host, "iqn.2024-07.test:one", IscsiTarget.iqn("g1", "vm"))) {
+            assertThat(flushesOf(() -> assertThat(initiator.unmap(50)).isZero())).isBetween(1L, 2L);
+        }
     }
 
     @ParameterizedTest
