@@ -15,6 +15,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/fs.h>
+#include <linux/openat2.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -22,6 +23,7 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -221,10 +223,23 @@ int open_by_handle_at(int mount, struct file_handle *handle, int flags) {
     return opened(REAL(open_by_handle_at)(mount, handle, flags), flags);
 }
 
+/* The C library has no function for openat2. The servers' other direct system calls change no file. */
+long syscall(long number, ...) {
+    va_list rest;
+    va_start(rest, number);
+    long word[6];
+    for (unsigned i = 0; i < sizeof word / sizeof *word; i++) word[i] = va_arg(rest, long);
+    va_end(rest);
+    long result = REAL(syscall)(number, word[0], word[1], word[2], word[3], word[4], word[5]);
+    return number == SYS_openat2 && result >= 0 ? opened((int) result, (int) ((struct open_how *) word[2])->flags) : result;
+}
+
 /* Names. */
 REPLACE_ON(parent_of(at, path), mkdirat, (int at, const char *path, mode_t mode), (at, path, mode))
 REPLACE_ON(parent_of(AT_FDCWD, path), mkdir, (const char *path, mode_t mode), (path, mode))
 REPLACE_ON(parent_of(at, path), mknodat, (int at, const char *path, mode_t mode, dev_t kind), (at, path, mode, kind))
+REPLACE_ON(parent_of(AT_FDCWD, path), mknod, (const char *path, mode_t mode, dev_t kind), (path, mode, kind))
+REPLACE_ON(parent_of(AT_FDCWD, path), symlink, (const char *text, const char *path), (text, path))
 REPLACE_ON(parent_of(at, path), symlinkat, (const char *text, int at, const char *path), (text, at, path))
 REPLACE_ON(parent_of(at, path), linkat, (int from_at, const char *from, int at, const char *path, int flags),
            (from_at, from, at, path, flags))
@@ -284,6 +299,13 @@ REPLACE(int, ftruncate, (int fd, off_t size), (fd, size), flush_now(fd))
 ALSO(ftruncate, ftruncate64)
 REPLACE(int, fallocate, (int fd, int mode, off_t offset, off_t size), (fd, mode, offset, size), flush_now(fd))
 ALSO(fallocate, fallocate64)
+
+/* Unlike the others, this function returns its error number. */
+int posix_fallocate(int fd, off_t offset, off_t size) {
+    int error = REAL(posix_fallocate)(fd, offset, size);
+    return error || flush_now(fd) == 0 ? error : errno;
+}
+ALSO(posix_fallocate, posix_fallocate64)
 REPLACE(ssize_t, write, (int fd, const void *data, size_t size), (fd, data, size), is_smbd() && is_regular(fd) && flush_now(fd))
 REPLACE(ssize_t, copy_file_range, (int from, off_t *from_offset, int to, off_t *offset, size_t size, unsigned flags),
         (from, from_offset, to, offset, size, flags), flush_before_reply(to))
