@@ -2,7 +2,8 @@
  * Preloaded into ganesha.nfsd, to limit its grace period to the files that clients had locked (ADR 0014).
  *
  * It records each lock before the server grants it. The next server ends its own grace period at once unless a client
- * needs it. This library then passes reclaims on as ordinary requests, and delays other locks on the recorded files.
+ * needs it. This library then passes reclaims on as ordinary requests, and delays other locks on the recorded files
+ * and their removal.
  * It only wraps and calls exported functions, and knows none of the server's data structures.
  */
 #include "../interpose.h"
@@ -58,7 +59,7 @@ static char records[PATH_MAX], old_records[PATH_MAX];
 /* The thread that receives the end of a request also executes it. */
 static __thread struct execution {
     struct request request;
-    char peer[INET6_ADDRSTRLEN + IF_NAMESIZE];
+    char peer[INET6_ADDRSTRLEN];
     bool counted, in_flight, translated, must_wait;
 } current;
 static __thread bool loading_records, ending_grace;
@@ -201,6 +202,10 @@ static void tick(void) {
     pthread_mutex_lock(&mutex);
     if (!grace_over && (grace_over = is_grace_over())) stop_waiting();
     maintain_holds(LINGER_SECONDS);
+    for (struct client *client = clients, *next; client; client = next) {
+        next = client->next;
+        if (client->kind == V3 && !client->holds && !client->may_reclaim) remove_client(client);
+    }
     bool needed = is_reserved(ALL_FILES, NULL);
     pthread_mutex_unlock(&mutex);
     if (!needed) end_server_grace(grace_over);
@@ -248,8 +253,17 @@ EXPORTED int nfs_start_grace(void *event) {
 
 /* Requests. */
 
+/* NULL if the sender is unknown. Anyone can send a request, so this adds no client. */
 static struct client *requester(void) {
-    return current.request.v3 ? v3_client(current.peer) : find_client_by_id(current.request.client);
+    return current.request.v3 ? find_client(current.peer) : find_client_by_id(current.request.client);
+}
+
+/* For a request that has reached a file, and so has passed the export's access check. */
+static struct client *admitted_requester(void) {
+    if (!current.request.v3) return requester();
+    struct client *client = v3_client(current.peer);
+    if (current.request.state) record_state(client, current.request.state);
+    return client;
 }
 
 static void end_request(void) {
@@ -289,7 +303,7 @@ static void admit_open(struct client *client) {
     for (struct client *other = clients; other && request->denies && !request->reclaim; other = other->next) {
         current.must_wait |= other != client && is_awaited(other);
     }
-    if (client && (request->denies || client->kind == LINUX_V40)) {
+    if (client && !request->v3 && (request->denies || client->kind == LINUX_V40)) {
         current.must_wait |= !add_hold(client, ALL_FILES, NO_DESCRIPTOR);
     }
 }
@@ -317,8 +331,8 @@ static bool may_name_reserved_file(const struct request *request, const struct c
 /* Linux omits its state number from a reclaim. The server would take the next lock for a rebooted client's, and deny it. */
 static void complete_state(uint8_t *message, const struct request *request) {
     pthread_mutex_lock(&mutex);
-    if (request->reclaim && !request->state) set_state(message, request, requester()->state);
-    else record_state(requester(), request->state);
+    struct client *client = requester();
+    if (client) set_state(message, request, client->state);
     pthread_mutex_unlock(&mutex);
 }
 
@@ -331,11 +345,11 @@ static void begin_request(int fd, const struct sockaddr *sender, uint8_t *messag
         struct sockaddr_storage peer;
         socklen_t length = sizeof peer;
         if (!sender && getpeername(fd, (struct sockaddr *) &peer, &length) == 0) sender = (struct sockaddr *) &peer;
-        if (!sender || getnameinfo(sender, length, current.peer, sizeof current.peer, NULL, 0, NI_NUMERICHOST) != 0) {
-            current.peer[0] = '\0';
-        }
+        char address[INET6_ADDRSTRLEN + IF_NAMESIZE];
+        bool known = sender && getnameinfo(sender, length, address, sizeof address, NULL, 0, NI_NUMERICHOST) == 0;
+        copy_address(current.peer, known ? address : "");
     }
-    if (request.state_field) complete_state(message, &request);
+    if (request.state_field && request.reclaim && !request.state) complete_state(message, &request);
     if (request.action != OPEN_FILE && request.action != COMPLETE_RECLAIM && !request.reclaim && !request.blocking) return;
     pthread_mutex_lock(&mutex);
     struct client *client = requester();
@@ -414,13 +428,13 @@ EXPORTED struct fsal_status fsal_test_access(void *file, uint32_t wanted, uint32
 /* Locks. */
 
 /* The kernel's handle is the same on every replica on which the clients' handles are valid. */
-static uint64_t file_of(int fd) {
+static uint64_t file_at(int directory, const char *name) {
     union {
         struct file_handle handle;
         char room[sizeof(struct file_handle) + MAX_HANDLE_SZ];
     } found = {.handle.handle_bytes = MAX_HANDLE_SZ};
     int mount;
-    if (name_to_handle_at(fd, "", &found.handle, &mount, AT_EMPTY_PATH) != 0) return ALL_FILES;
+    if (name_to_handle_at(directory, name, &found.handle, &mount, AT_EMPTY_PATH) != 0) return ALL_FILES;
     return hash_bytes(found.handle.f_handle, found.handle.handle_bytes);
 }
 
@@ -441,7 +455,7 @@ static void release_if_unlocked(int fd, uint64_t file) {
 static int admit_lock(int fd, uint64_t file, bool test) {
     enum action action = current.request.action;
     bool requested = action == (test ? TEST_LOCK : LOCK_FILE);
-    struct client *client = requested || (action != UNLOCK_FILE && !current.request.v3) ? requester() : NULL;
+    struct client *client = requested || (action != UNLOCK_FILE && !current.request.v3) ? admitted_requester() : NULL;
     if (requested) current.request.action = OTHER;
     if (!server_in_grace && !(requested && current.request.reclaim) && is_reserved(file, requested ? client : NULL)) {
         /* The server cannot delay an NFSv3 test, so that reports a conflict. */
@@ -462,7 +476,7 @@ EXPORTED int fcntl(int fd, int command, ...) {
     struct flock *lock = va_arg(rest, void *);
     va_end(rest);
     if (!started || (command != F_OFD_SETLK && command != F_OFD_GETLK)) return REAL(fcntl)(fd, command, lock);
-    uint64_t file = file_of(fd);
+    uint64_t file = file_at(fd, "");
     bool test = command == F_OFD_GETLK, unlock = lock->l_type == F_UNLCK;
     pthread_mutex_lock(&mutex);
     int error = unlock ? 0 : admit_lock(fd, file, test);
@@ -473,6 +487,39 @@ EXPORTED int fcntl(int fd, int command, ...) {
     return error ? -1 : 0;
 }
 EXPORTED __typeof__(fcntl) fcntl64 __attribute__((alias("fcntl"), copy(fcntl)));
+
+/* Records an NFSv3 share reservation. */
+EXPORTED int open_by_handle_at(int mount, struct file_handle *handle, int flags) {
+    if (current.request.v3 && current.request.action == OPEN_FILE && current.request.denies) {
+        pthread_mutex_lock(&mutex);
+        bool recorded = add_hold(admitted_requester(), ALL_FILES, NO_DESCRIPTOR);
+        pthread_mutex_unlock(&mutex);
+        if (!recorded) return errno = EGRACE, -1;
+    }
+    return REAL(open_by_handle_at)(mount, handle, flags);
+}
+
+/* The server keeps a removed file for those who have it open. A holder that has yet to reopen it would lose it. */
+static bool must_keep(int directory, const char *name) {
+    if (!started || grace_over) return false;
+    uint64_t file = file_at(directory, name);
+    pthread_mutex_lock(&mutex);
+    /* An NFSv3 client has no open files, and loses a removed one on any server. */
+    struct client *client = file == ALL_FILES ? NULL : clients;
+    while (client && (client->kind == V3 || !is_awaited_for(client, file))) client = client->next;
+    bool reserved = client;
+    pthread_mutex_unlock(&mutex);
+    if (reserved) errno = EGRACE;
+    return reserved;
+}
+
+EXPORTED int unlinkat(int directory, const char *name, int flags) {
+    return must_keep(directory, name) ? -1 : REAL(unlinkat)(directory, name, flags);
+}
+
+EXPORTED int renameat(int from_directory, const char *from, int directory, const char *name) {
+    return must_keep(directory, name) ? -1 : REAL(renameat)(from_directory, from, directory, name);
+}
 
 EXPORTED int posix2fsal_error(int error) {
     return error == EGRACE ? ERR_FSAL_IN_GRACE : REAL(posix2fsal_error)(error);

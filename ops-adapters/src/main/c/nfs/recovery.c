@@ -227,7 +227,8 @@ bool add_hold(struct client *client, uint64_t file, int descriptor) {
     if (!hold) {
         struct hold *stored = client->holds;
         while (stored && stored->file != file) stored = stored->next;
-        if (!stored && list.fd >= 0 && !append_to_list(client, file)) return false;
+        /* The next server waits for such a client in any case, so the list need not be flushed for it. */
+        if (!stored && client->kind != OTHER_V4 && list.fd >= 0 && !append_to_list(client, file)) return false;
         hold = allocate(sizeof *hold);
         *hold = (struct hold){.next = client->holds, .file = file, .descriptor = descriptor};
         client->holds = hold;

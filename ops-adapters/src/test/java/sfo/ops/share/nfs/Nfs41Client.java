@@ -26,6 +26,8 @@ final class Nfs41Client implements AutoCloseable {
     private static final int PUTFH = 22;
     private static final int PUTROOTFH = 24;
     private static final int REMOVE = 28;
+ private static final int RENAME = 29;
+ private static final int SAVEFH = 32;
     private static final int EXCHANGE_ID = 42;
     private static final int CREATE_SESSION = 43;
     private static final int SEQUENCE = 53;
@@ -107,6 +109,11 @@ final class Nfs41Client implements AutoCloseable {
 
     int remove(String export, String file) throws IOException {
         call(3, out -> put(put(out, PUTROOTFH, LOOKUP).text(export), REMOVE).text(file));
+        return status;
+    }
+
+    int rename(String export, String from, String to) throws IOException {
+        call(4, out -> put(put(out, PUTROOTFH, LOOKUP).text(export), SAVEFH, RENAME).text(from).text(to));
         return status;
     }
 

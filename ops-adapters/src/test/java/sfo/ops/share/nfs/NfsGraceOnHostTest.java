@@ -92,4 +92,28 @@ class NfsGraceOnHostTest extends NfsGraceContract {
         completeReclaim(holder);
         assertThat(version3.lockOrQueue("file")).as("NLM4_BLOCKED").isEqualTo(3);
     }
+
+    @Test
+    void aReservedFileIsNotRemovedUnderItsHolder() throws Exception {
+        Nfs41Client before = holder();
+        restart();
+        Nfs41Client rival = client(RIVAL);
+        assertThat(rival.remove("n", "file")).isEqualTo(Nfs41Client.GRACE);
+        assertThat(rival.rename("n", "other", "file")).isEqualTo(Nfs41Client.GRACE);
+        assertThat(rival.remove("n", "other")).isZero();
+        Nfs41Client holder = returning(HOLDER);
+        assertThat(holder.reclaim(before)).isZero();
+        completeReclaim(holder);
+        assertThat(rival.remove("n", "file")).isZero();
+    }
+
+    @Test
+    void aShareReservationIsRecordedOnlyIfItsSenderHasAccess() throws Exception {
+        Path list = Path.of(host.state(), "nfs-holders");
+        String empty = Files.readString(list);
+        assertThat(version3.reserveWithoutAccess()).isNotZero();
+        assertThat(list).hasContent(empty);
+        assertThat(version3.reserve("file")).isZero();
+        assertThat(Files.readString(list)).contains("10.98.7.1");
+    }
 }
