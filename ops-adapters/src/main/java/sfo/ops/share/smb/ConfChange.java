@@ -24,7 +24,7 @@ final class ConfChange {
     /** Parses each section's parameters. Omits those that can change without a restart or a new connection. */
     private static Map<String, Map<String, String>> parse(String config) {
         Map<String, Map<String, String>> sections = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        SmbConf.sections(config.replace(SmbConf.NO_DIRECTORY_LEASES, "")).forEach((name, text) -> {
+        SmbConf.sections(SmbConf.withoutLogonSettings(config).replace(SmbConf.NO_DIRECTORY_LEASES, "")).forEach((name, text) -> {
             Map<String, String> parameters = new TreeMap<>();
             PreviousVersions.without(text)
                     .lines()

@@ -44,7 +44,17 @@ public final class SmbConf {
 
     private static final Pattern RESERVED = Pattern.compile("(?i)globals?|printers|ipc\\$");
 
+    private static final Pattern LOGON_SETTING = Pattern.compile("(?m)^ +(server min protocol|map to guest) = .*\n");
+
     private SmbConf() {}
+
+    /**
+     * Removes the settings that affect only new logons. They need no restart, and a server of an earlier release may
+     * keep its own values until its next change.
+     */
+    static String withoutLogonSettings(String config) {
+        return LOGON_SETTING.matcher(config).replaceAll("");
+    }
 
     /**
      * Renders the configuration. Unless a share has client durability, every write is flushed, either by
@@ -76,10 +86,11 @@ public final class SmbConf {
         global.put("workgroup", "WORKGROUP");
         global.put("server role", "standalone server");
         global.put("server string", server.group());
-        global.put("server min protocol", "SMB2");
+        global.put("server min protocol", "SMB2_02");
         global.put("disable netbios", "yes");
         global.put("smb ports", "445");
-        global.put("map to guest", "Bad User");
+        // Windows reaches a guest share by logging on under its own user's name, which the server does not know.
+        global.put("map to guest", server.shares().stream().anyMatch(Share::guest) ? "Bad User" : "Never");
         boolean synced = FlushRules.needLibrary(server.settings(), server.shares());
         boolean relaxed = server.settings().map(ServerSettings::relaxed).orElse(true);
         global.put("sync always", relaxed ? "yes" : "no");

@@ -111,7 +111,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         String all = resource.shares().stream().map(Share::name).sorted().collect(Collectors.joining(" "));
         try {
             return facts.get("running").equals("yes")
-                    && facts.get("config").equals(SmbConf.render(resource, folder))
+                    && SmbConf.withoutLogonSettings(facts.get("config")).equals(SmbConf.withoutLogonSettings(SmbConf.render(resource, folder)))
                     && facts.get("served").equals(all);
         } catch (HostException wrongResource) {
             return false;

@@ -238,4 +238,36 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
         run("mount", "--mkdir", "-t", "tmpfs", "-o", "mode=0777", "volume", dir.resolve(name));
         return dir.resolve(name);
     }
+
+    @Test
+    void servesTheOldestDialectOfSmb2() throws Exception {
+        adapter("a").apply(host.smbServer(smb("one", 1, "one")), call());
+        host.open();
+        assertThat(host.smb("one", "%", "get hello -", "-m", "SMB2_02")).contains("hello from one");
+    }
+
+    @Test
+    void anUnknownUserIsAGuestOnlyWhileAShareAdmitsGuests() throws Exception {
+        Share closed = new Share("two", Share.Protocol.SMB, "tank", "two", false, false, List.of(), 2, Map.of());
+        adapter("a").apply(host.smbServer(closed), call());
+        host.open();
+        String smbd = host.servers("a").server(host.group, "smb").file("pid/smbd.pid").toString();
+        String first = run("cat", smbd);
+        assertThat(host.smb("two", "mistyped%secret", "ls")).contains("NT_STATUS_LOGON_FAILURE");
+
+        adapter("a").apply(host.smbServer(closed, smb("one", 1, "one")), call());
+        assertThat(host.smb("one", "mistyped%secret", "get hello -")).contains("hello from one");
+
+        adapter("a").apply(host.smbServer(closed), call());
+        until(() -> host.smb("two", "mistyped%secret", "ls").contains("NT_STATUS_LOGON_FAILURE"));
+        assertThat(run("cat", smbd)).as("the server's process").isEqualTo(first);
+    }
+
+    @Test
+    void theLogonSettingsOfAnEarlierReleaseAreNoFault() throws Exception {
+        Share closed = new Share("two", Share.Protocol.SMB, "tank", "two", false, false, List.of(), 2, Map.of());
+        adapter("a").apply(host.smbServer(closed), call());
+        sh("sed -i 's/= SMB2_02/= SMB2/; s/guest = Never/guest = Bad User/' a/servers/*/smb/smb.conf*");
+        assertThat(holds(adapter("a"), host.smbServer(closed))).isTrue();
+    }
 }
