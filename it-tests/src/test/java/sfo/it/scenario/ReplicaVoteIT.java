@@ -204,6 +204,7 @@ class ReplicaVoteIT extends Scenario {
         writer.awaitWrite();
 
         b.start();
+        b.sfo.awaitState("STANDING_BY");
         a.sfo.must("cdp enable demo/tank -y");
         cluster.awaitReady(a);
         a.sfo.must("move demo --to b -y");

@@ -47,6 +47,10 @@ final class Primary {
         if (!request.equal()) {
             boolean whole = ResyncRules.method(request, side.bitmaps(call)) != ResyncRules.Method.DELTA;
             new QemuHealth(mirror, side, volume).needReadable(whole, call);
+            if (facts.record().sync() == Sync.BLOCKED) {
+                // Clients already wait, and only the resync releases them.
+                side.stalls.endPause();
+            }
             refuseAnotherStall(mirror, side, request.target(), call);
             if (facts.record().sync() == Sync.REPLICATING) {
                 side.vote.awaitRelease();
@@ -107,6 +111,8 @@ final class Primary {
     static void disconnect(QemuVolume side, boolean unused, Call call) throws HostException {
         side.examine(call);
         CopyFacts facts = side.facts();
+        // An operator who enables the mirror again expects an attempt at once.
+        side.stalls.endPause();
         boolean held = side.vote.isLost();
         boolean inOrder = facts.isRunningPrimary() && facts.record().sync() == Sync.REPLICATING && !held;
         side.execute(

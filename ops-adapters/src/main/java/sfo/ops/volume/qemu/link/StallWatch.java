@@ -72,6 +72,10 @@ public final class StallWatch {
         return repeated && isWithin(lastStall, PAUSE, now);
     }
 
+    public void endPause() {
+        repeated = false;
+    }
+
     private static boolean isWithin(OptionalLong since, Duration limit, long now) {
         return since.isPresent() && now - since.getAsLong() < limit.toNanos();
     }

@@ -33,6 +33,8 @@ class StallWatchTest {
             assertThat(watch.shouldPause((start + 10) * SECOND)).isEqualTo(start > 0);
         }
         assertThat(watch.shouldPause(90 * SECOND)).isFalse();
+        watch.endPause();
+        assertThat(watch.shouldPause(30 * SECOND)).isFalse();
     }
 
     @Test
