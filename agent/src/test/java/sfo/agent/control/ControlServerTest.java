@@ -238,7 +238,8 @@ class ControlServerTest {
 
     @Test
     void disconnectsASlowReaderWithoutBlockingOthers() throws Exception {
-        agent.outcome = CompletableFuture.completedFuture(Answer.done("x ".repeat(4 << 20)));
+        // Few words, because wrapping millions of them can take a busy machine longer than the wait below.
+        agent.outcome = CompletableFuture.completedFuture(Answer.done(("x".repeat(63) + " ").repeat(1 << 16)));
         try (SocketChannel slow = send(connect(), "{\"argv\":[\"resolve\",\"g1\"]}\n")) {
             await().atMost(10, TimeUnit.SECONDS).until(() -> !agent.asked.isEmpty());
             statusWorks();
