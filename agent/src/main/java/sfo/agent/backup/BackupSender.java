@@ -20,6 +20,7 @@ import sfo.config.load.Settings;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.BackupHeader;
 import sfo.protocol.model.BackupRef;
+import sfo.protocol.model.Endpoints;
 import sfo.protocol.peer.BackupMessage;
 
 /**
@@ -133,7 +134,7 @@ final class BackupSender extends AbstractBehavior<BackupSender.Command> {
         this.timers = timers;
         this.state = new State(peer.appliance(), false, Optional.empty(), Optional.empty());
         ActorPath parent = context.getSelf().path().parent();
-        Address address = new Address("akka", context.getSystem().name(), peer.host(), peer.port());
+        Address address = new Address("akka", context.getSystem().name(), Endpoints.host(peer.host()), peer.port());
         this.wire = Adapter.toClassic(context.getSystem())
                 .actorSelection(parent.toStringWithAddress(address) + "/" + name(self) + "/wire");
         this.inbox = context.spawn(PeerInbox.create(peer.appliance(), wire, vault), "inbox");

@@ -35,6 +35,7 @@ import sfo.agent.startup.StartRefused;
 import sfo.agent.tls.Credentials;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.Endpoints;
 import sfo.protocol.peer.Hello;
 
 /** A running agent: the hello endpoint, the parts and the current actor system. It lives as long as its JVM. */
@@ -167,7 +168,7 @@ public final class Agent implements AgentContext, GroupJoiner.Surroundings, Auto
 
     private static StartRefused cannotListen(String host, int port, Exception e) {
         return new StartRefused(
-                "cannot listen on " + host + ":" + port + " (sfo.endpoint): " + e.getMessage()
+                "cannot listen on " + Endpoints.of(host, port) + " (sfo.endpoint): " + e.getMessage()
                         + "; check that the address belongs to this host and that the port is free: ss -ltnp sport = :"
                         + port,
                 e);

@@ -22,6 +22,7 @@ import sfo.agent.web.Actions;
 import sfo.agent.web.Routes;
 import sfo.agent.web.WebServer;
 import sfo.config.load.Monitoring;
+import sfo.protocol.model.Endpoints;
 import sfo.protocol.peer.RemoteCommand;
 import sfo.protocol.peer.SharedSettings;
 
@@ -90,7 +91,8 @@ final class MonitoringPart implements Part {
      * dashboard.
      */
     private void listen(Monitoring.Http http, Routes routes) {
-        String address = http.listen().getHostString() + ":" + http.listen().getPort();
+        String address =
+                Endpoints.of(http.listen().getHostString(), http.listen().getPort());
         try {
             server = Optional.of(WebServer.start(http, routes));
             LOG.info("Serving the dashboard and metrics on {}", address);

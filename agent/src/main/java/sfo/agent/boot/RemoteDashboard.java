@@ -15,6 +15,7 @@ import sfo.agent.web.WebServer;
 import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Endpoints;
 import sfo.protocol.peer.SharedSettings;
 
 /** The dashboard's HTTPS listener on the agent's own address. {@code sfo dashboard set --remote on} enables it. */
@@ -77,7 +78,7 @@ final class RemoteDashboard implements AutoCloseable {
                     e);
         }
         listen(http);
-        String name = http.names().size() > 1 ? http.names().get(1) : host.contains(":") ? "[" + host + "]" : host;
+        String name = http.names().size() > 1 ? http.names().get(1) : Endpoints.host(host);
         return "https://" + name + ":" + wanted.port() + "/";
     }
 

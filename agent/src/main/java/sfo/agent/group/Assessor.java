@@ -46,6 +46,7 @@ import sfo.protocol.control.Views.DossierView;
 import sfo.protocol.control.Views.EvidenceView;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Endpoints;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
@@ -489,7 +490,7 @@ final class Assessor {
      * kernel refuses it.
      */
     private static Probe hello(Settings.Peer peer) {
-        String channel = "hello " + peer.host() + ":" + peer.helloPort();
+        String channel = "hello " + Endpoints.of(peer.host(), peer.helloPort());
         InetAddress host = Cidr.literal("peer", peer.host());
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(host, peer.helloPort()), (int) PROBE_TIMEOUT.toMillis());

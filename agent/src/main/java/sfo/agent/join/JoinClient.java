@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import sfo.agent.tls.PinnedAuthority;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.Endpoints;
 import sfo.protocol.peer.Introduction;
 import sfo.protocol.peer.JoinRequest;
 
@@ -33,7 +34,7 @@ final class JoinClient {
     private JoinClient() {}
 
     static Result redeem(JoinToken token, Introduction self, PublicKey key) throws JoinRefused {
-        String at = (token.host().contains(":") ? "[" + token.host() + "]" : token.host()) + ":" + token.port();
+        String at = Endpoints.of(token.host(), token.port());
         PinnedAuthority trust = new PinnedAuthority(token.pin());
         JoinRequest request =
                 new JoinRequest(token.secret(), self, Base64.getEncoder().encodeToString(key.getEncoded()));

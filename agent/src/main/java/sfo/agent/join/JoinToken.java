@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Endpoints;
 import sfo.protocol.model.Invalid;
 
 /**
@@ -35,6 +36,6 @@ public record JoinToken(String secret, String pin, String host, int port) {
 
     @Override
     public String toString() {
-        return "token for " + host + ":" + port;
+        return "token for " + Endpoints.of(host, port);
     }
 }

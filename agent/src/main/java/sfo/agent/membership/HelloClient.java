@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 import sfo.agent.tls.Tls;
 import sfo.config.load.Settings;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.Endpoints;
 import sfo.protocol.peer.Hello;
 
 /** The client of a peer's hello endpoint. It reuses connections, so polling every second is cheap. */
@@ -124,8 +125,7 @@ public final class HelloClient implements AutoCloseable {
     }
 
     private static URI uri(Settings.Peer peer, String path) {
-        String host = peer.host().contains(":") ? "[" + peer.host() + "]" : peer.host();
-        return URI.create("https://" + host + ":" + peer.helloPort() + path);
+        return URI.create("https://" + Endpoints.of(peer.host(), peer.helloPort()) + path);
     }
 
     private static boolean isLate(@Nullable Throwable error) {
@@ -147,7 +147,7 @@ public final class HelloClient implements AutoCloseable {
             String certified = Tls.commonName((X509Certificate) session.getPeerCertificates()[0]);
             Hello hello = Json.read(answer.body(), Hello.class);
             if (!certified.equals(peer.appliance()) || !hello.appliance().equals(peer.appliance())) {
-                throw new IOException("at " + peer.host() + ":" + peer.helloPort() + " expected the appliance \""
+                throw new IOException("at " + Endpoints.of(peer.host(), peer.helloPort()) + " expected the appliance \""
                         + peer.appliance() + "\", but \"" + hello.appliance()
                         + "\" responded with the certificate of \""
                         + certified + "\": correct sfo.peers in the settings file");

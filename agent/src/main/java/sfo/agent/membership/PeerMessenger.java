@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.config.load.Settings;
+import sfo.protocol.model.Endpoints;
 import sfo.protocol.peer.PeerMessage;
 
 /**
@@ -53,6 +54,6 @@ public final class PeerMessenger {
 
     /** The address of an appliance's actor system. */
     public static String address(String host, int port) {
-        return "akka://sfo@" + (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+        return "akka://sfo@" + Endpoints.of(host, port);
     }
 }

@@ -16,6 +16,7 @@ import org.eclipse.angus.mail.smtp.SMTPSendFailedException;
 import sfo.config.load.Monitoring;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.SecretFile;
+import sfo.protocol.model.Endpoints;
 import sfo.protocol.peer.SharedSettings;
 
 /** Sends each message as plain-text mail through an SMTP server. */
@@ -40,7 +41,7 @@ record Mailer(Monitoring.Mail settings, String user, String password) implements
 
     @Override
     public String name() {
-        return "mail " + settings.server() + ":" + settings.port();
+        return "mail " + Endpoints.of(settings.server(), settings.port());
     }
 
     @Override

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import sfo.config.load.Monitoring;
 import sfo.config.load.Settings;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.Endpoints;
 
 /**
  * Lists the settings for a support bundle, under the keys of the settings file. Settings are listed explicitly, so a
@@ -102,7 +103,7 @@ final class SettingsReport {
     private static void http(ObjectNode report, Monitoring.Http http) {
         report.put(
                 "http.listen",
-                http.listen().getHostString() + ":" + http.listen().getPort());
+                Endpoints.of(http.listen().getHostString(), http.listen().getPort()));
         http.names().forEach(report.putArray("http.names")::add);
         http.tokenFile().ifPresent(file -> report.put("http.token-file", file.toString()));
         http.tls()

@@ -22,6 +22,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.network.packet.Frames;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Endpoints;
 import sfo.protocol.model.Invalid;
 
 /**
@@ -69,7 +70,7 @@ public final class Connections {
 
         private static String text(InetAddress address, int port) {
             String host = address.getHostAddress();
-            return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+            return Endpoints.of(host, port);
         }
     }
 

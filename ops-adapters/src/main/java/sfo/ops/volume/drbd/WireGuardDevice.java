@@ -1,7 +1,6 @@
 package sfo.ops.volume.drbd;
 
 import java.io.IOException;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -19,6 +18,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Tools;
 import sfo.protocol.model.Cidr;
+import sfo.protocol.model.Endpoints;
 
 /**
  * The WireGuard device that carries one TCP port, over the UDP port of the same number. Both ends of the TCP connection
@@ -168,7 +168,7 @@ record WireGuardDevice(Exec exec, int port) {
             throw new HostException("cannot set route_localnet on " + name() + ": " + e.getMessage(), e);
         }
         String host = peer.address().getHostAddress();
-        String endpoint = (peer.address() instanceof Inet6Address ? "[" + host + "]" : host) + ":" + port;
+        String endpoint = Endpoints.of(host, port);
         String inner = peer.end().address(port) + "/32";
         List<String> argv = new ArrayList<>(List.of("wg", "set", name(), "listen-port", String.valueOf(port)));
         for (String former : obsoletePeers(show("latest-handshakes", call), peer.publicKey(), Instant.now())) {

@@ -21,6 +21,7 @@ import sfo.ops.volume.qemu.daemon.FailedRequests;
 import sfo.ops.volume.qemu.daemon.Qmp;
 import sfo.ops.volume.qemu.daemon.StorageDaemon;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.Endpoints;
 import sfo.protocol.model.Target;
 import sfo.protocol.model.Timings;
 
@@ -313,8 +314,8 @@ final class CoreDaemon {
         } catch (Qmp.Refused e) {
             String why = String.valueOf(e.getMessage());
             throw new HostException(
-                    "cannot connect to " + target.host() + ":" + target.port() + ", export " + target.export() + ": "
-                            + (why.contains("starttls") ? WITHOUT_TLS : why),
+                    "cannot connect to " + Endpoints.of(target.host(), target.port()) + ", export " + target.export()
+                            + ": " + (why.contains("starttls") ? WITHOUT_TLS : why),
                     e);
         }
     }
