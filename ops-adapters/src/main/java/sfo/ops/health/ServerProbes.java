@@ -3,6 +3,8 @@ package sfo.ops.health;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -11,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Probe;
@@ -32,6 +35,9 @@ final class ServerProbes {
     private static final Duration TIMEOUT = Duration.ofSeconds(6);
     /** The delay before a second probe. It gives a deliberately restarted server time to come back. */
     private static final Duration SECOND_TRY = Duration.ofMillis(300);
+
+    /** A line of /proc/net/udp with the remote port 53. */
+    private static final Pattern TO_NAME_SERVER = Pattern.compile("(?m)^ *\\d+: \\S+ \\p{XDigit}+:0035 ");
 
     private interface Request {
         void send(InetAddress server, int millis) throws IOException;
@@ -109,6 +115,18 @@ final class ServerProbes {
         return found;
     }
 
+    /** Names a likely cause: an unanswered query to a name server. Call in the group's network namespace. */
+    private static String nameLookup() throws IOException {
+        for (String table : List.of("udp", "udp6")) {
+            Path sockets = Path.of("/proc/thread-self/net", table);
+            if (Files.exists(sockets)
+                    && TO_NAME_SERVER.matcher(Files.readString(sockets)).find()) {
+                return "; it waits for DNS, so let the name servers answer the failover address";
+            }
+        }
+        return "";
+    }
+
     private Optional<Fault> ask(Server server) {
         String subject = "the " + server.title + " server";
         try {
@@ -119,8 +137,8 @@ final class ServerProbes {
                                     server.request.send(InetAddress.getLoopbackAddress(), (int) TIMEOUT.toMillis());
                                     return Optional.empty();
                                 } catch (SocketTimeoutException e) {
-                                    return Optional.of(
-                                            Fault.Kind.SERVER.hangs(server.name, subject + " does not respond"));
+                                    return Optional.of(Fault.Kind.SERVER.hangs(
+                                            server.name, subject + " does not respond" + nameLookup()));
                                 } catch (IOException e) {
                                     return Optional.of(Fault.Kind.SERVER.fails(
                                             server.name,

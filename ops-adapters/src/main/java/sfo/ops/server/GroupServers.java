@@ -181,9 +181,10 @@ public final class GroupServers {
     }
 
     /**
-     * The server's fstab: a private {@code /run}, with bind mounts for the host's {@code /run} paths in {@code keeps}.
+     * The server's fstab: a private {@code /run}, with bind mounts for the host's {@code /run} paths in {@code keeps},
+     * and the files of {@link OwnName}.
      */
-    private static String mounts(Server server, List<Path> keeps) {
+    private static String mounts(Server server, List<Path> keeps) throws HostException {
         Path run = server.file("run");
         StringBuilder lines = new StringBuilder();
         lines.append(line(server.mark(), run, "tmpfs", "mode=0755,nosuid,nodev"));
@@ -191,6 +192,11 @@ public final class GroupServers {
             if (path.startsWith(RUN)) {
                 lines.append(line(path.toString(), run.resolve(RUN.relativize(path)), "none", "rbind,X-mount.mkdir"));
             }
+        }
+        for (var file : OwnName.replacements(server.group()).entrySet()) {
+            Path copy = server.file(String.valueOf(file.getKey().getFileName()));
+            RunFiles.write(copy, file.getValue());
+            lines.append(line(copy.toString(), file.getKey(), "none", "bind"));
         }
         return lines.append(line(run.toString(), RUN, "none", "rbind")).toString();
     }
