@@ -12,19 +12,19 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
-import sfo.ops.Samples;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import sfo.ops.Sandbox;
-import sfo.ops.exec.Exec;
 import sfo.ops.iscsi.IscsiServerAdapter;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.ServerSettings;
+import sfo.protocol.model.Share;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
 
@@ -35,35 +35,41 @@ import sfo.testing.LongTest;
 @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @LongTest
 @HostTest
-@Execution(ExecutionMode.SAME_THREAD)
 class ConformanceTest extends Sandbox {
-    private static final List<String> SMB_SUITES = List.of(
-            "create",
-            "read",
-            "rw",
-            "rename",
-            "dir",
-            "getinfo",
-            "setinfo",
-            "streams",
-            "acls",
-            "ioctl",
-            "lock",
-            "compound",
-            "delete-on-close-perms",
-            "sharemode",
-            "timestamps",
-            "mkdir",
-            "dosmode",
-            "fileid",
-            "durable-open");
+    /**
+     * These measure, scan, or hold a file until they are interrupted. The last two wait forever, on plain Samba too,
+     * unless the server has a module for tests or notifications are off.
+     */
+    private static final Set<String> NOT_TESTS = Set.of(
+            "bench",
+            "scan",
+            "maxfid",
+            "hold-oplock",
+            "hold-sharemode",
+            "check-sharemode",
+            "aio_delay",
+            "change_notify_disabled");
+
     private static final String IQN = IscsiTarget.iqn("g1", "vm");
     private static final long LUN_BYTES = 64L << 20;
 
-    @Test
-    void smbtortureFindsNothingWorseThanOnPlainSamba() throws Exception {
+    static List<String> smbSuites() {
         require("smbd", "smbtorture");
-        compare("smbtorture", 100, () -> torture(true), () -> torture(false));
+        List<String> suites = run("smbtorture", "--list")
+                .lines()
+                .filter(test -> test.startsWith("smb2."))
+                .map(test -> test.split("\\.", 3)[1])
+                .filter(suite -> !NOT_TESTS.contains(suite))
+                .distinct()
+                .toList();
+        assertThat(suites).contains("session", "lease", "replay");
+        return suites;
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("smbSuites")
+    void smbtortureFindsNothingWorseThanOnPlainSamba(String suite) throws Exception {
+        compare("smb2." + suite, 0, () -> torture(suite, true), () -> torture(suite, false));
     }
 
     @Test
@@ -80,52 +86,51 @@ class ConformanceTest extends Sandbox {
         Set<String> ours = onOurs.call();
         Set<String> worse = new TreeSet<>(plain.get());
         System.out.printf("%s: %d tests pass on the plain server, %d on ours%n", suite, worse.size(), ours.size());
-        assertThat(worse.size()).isGreaterThan(least);
+        assertThat(worse.size()).isGreaterThanOrEqualTo(least);
         worse.removeAll(ours);
+
         assertThat(worse).isEmpty();
     }
 
-    private Set<String> torture(boolean plain) throws Exception {
+    private Set<String> torture(String suite, boolean plain) throws Exception {
         ServerHost host = new ServerHost(plain ? "p" : "", this);
         Path volume = host.volume;
         Files.createDirectory(volume.resolve("data"));
-        GroupServers servers = host.servers("run");
-        Map<String, String> features = Map.of("force user", "root", "vfs objects", "acl_xattr streams_xattr");
+        GroupServers servers = host.servers("a");
+        Map<String, String> features = Map.of("vfs objects", "acl_xattr streams_xattr");
         if (plain) {
             startPlainSamba(servers, servers.server(host.group, "smb"), volume, features);
         } else {
-            host.serveSmb(ServerSettings.DEFAULT, List.of(Samples.guestShare("s", 1, "", features)));
+            host.serveSmb(
+                    ServerSettings.DEFAULT,
+                    List.of(new Share("s", Share.Protocol.SMB, "tank", "data", false, false, List.of(), 1, features)));
         }
         host.open();
-        Set<String> passed = new TreeSet<>();
-        for (String suite : SMB_SUITES) {
-            Exec.Output output = host.client(
-                    "smbtorture",
-                    "-s",
-                    "/dev/null",
-                    "--basedir=" + volume,
-                    "--seed=1",
-                    "-U%",
-                    "//" + ADDRESS + "/s",
-                    "smb2." + suite);
-            Pattern.compile("(?m)^success: (.*)$")
-                    .matcher(output.out())
-                    .results()
-                    .forEach(test -> passed.add(suite + "." + test.group(1)));
-        }
-        return passed;
+        sh(
+                "printf 'secret\\nsecret\\n' | smbpasswd -c $0 -s -a root",
+                servers.server(host.group, "smb").file("smb.conf"));
+        List<String> smbtorture =
+                List.of("smbtorture", "-s/dev/null", "--basedir=" + volume, "--seed=1", "-Uroot%secret");
+        String report = attempt(in(host.client), smbtorture, "//" + ADDRESS + "/s", "smb2." + suite)
+                .out();
+        assertThat(report).as("the report of %s", suite).containsPattern("(?m)^(success|failure|skip|error): ");
+        return Pattern.compile("(?m)^success: (.*)$")
+                .matcher(report)
+                .results()
+                .map(test -> suite + "." + test.group(1))
+                .collect(Collectors.toSet());
     }
 
     private static void startPlainSamba(GroupServers servers, Server server, Path volume, Map<String, String> features)
             throws Exception {
         Files.createDirectories(server.folder());
-        StringBuilder config = new StringBuilder("[global]\nmap to guest = Bad User\nsmb ports = 445\n");
+        StringBuilder config = new StringBuilder("[global]\nsmb ports = 445\n");
         for (String key :
                 List.of("private dir", "state directory", "lock directory", "cache directory", "pid directory")) {
             config.append(key + " = " + server.folder() + "\n");
         }
         config.append("ncalrpc dir = " + server.file("ncalrpc") + "\nlog file = " + server.file("smbd.log") + "\n");
-        config.append("[s]\npath = " + volume + "/data\nread only = no\nguest ok = yes\n");
+        config.append("[s]\npath = " + volume + "/data\nread only = no\n");
         features.forEach((key, value) -> config.append(key + " = " + value + "\n"));
         Path file = Files.writeString(server.file("smb.conf"), config);
         servers.start(
