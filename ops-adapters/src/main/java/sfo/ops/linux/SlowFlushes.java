@@ -14,7 +14,6 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Probe;
-import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.disk.FlushSpeed;
 import sfo.protocol.model.Durability;
 import sfo.protocol.model.GroupDefinition;
@@ -130,9 +129,6 @@ final class SlowFlushes {
     }
 
     private List<Path> disks(String group, Volume volume, Call call) throws HostException {
-        if (volume.kind() instanceof VolumeKind.BuiltIn) {
-            return backEnds.health(group, volume).disk().stream().toList();
-        }
         if (volume.kind() instanceof VolumeKind.Subvolume kind) {
             return poolDisks(exec.need(
                     call,
@@ -145,17 +141,7 @@ final class SlowFlushes {
             return poolDisks(
                     exec.need(call, "zpool", "status", "-P", kind.name().split("/", 2)[0]));
         }
-        if (volume.managedDrbd().isPresent()) {
-            return volume.managedDrbd().map(drbd -> drbd.devices().get(self)).map(Path::of).stream()
-                    .toList();
-        }
-        Path device = backEnds.disk(group, volume);
-        return volume.drbd().isEmpty()
-                ? List.of(device)
-                : BlockStat.directory(device).stream()
-                        .flatMap(drbd -> FlushSpeed.below(drbd).stream())
-                        .map(lower -> Path.of("/dev/" + lower.getFileName()))
-                        .toList();
+        return backEnds.localDisks(group, volume, self);
     }
 
     /**

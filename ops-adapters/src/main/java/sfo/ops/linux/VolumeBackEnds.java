@@ -14,6 +14,7 @@ import sfo.ops.api.Lack;
 import sfo.ops.autoservice.Snapshots;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.IoCounters;
+import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.DeviceGrowth;
 import sfo.ops.volume.DrbdProvider;
 import sfo.ops.volume.ExistingVolumes;
@@ -23,6 +24,7 @@ import sfo.ops.volume.PointInTimeCopy;
 import sfo.ops.volume.VolumeHealth;
 import sfo.ops.volume.disk.DeviceHealth;
 import sfo.ops.volume.disk.ErrorCounters;
+import sfo.ops.volume.disk.FlushSpeed;
 import sfo.ops.volume.drbd.DrbdGrowth;
 import sfo.ops.volume.drbd.DrbdMirror;
 import sfo.ops.volume.fs.FileSystemGrowth;
@@ -452,6 +454,24 @@ public final class VolumeBackEnds implements Mirror {
                         growth.findings(group, volume))
                 .flatMap(List::stream)
                 .toList();
+    }
+
+    /** The devices or files that hold this appliance's copy of a block-level volume. */
+    List<Path> localDisks(String group, Volume volume, String self) throws HostException {
+        if (volume.kind() instanceof VolumeKind.BuiltIn) {
+            return health(group, volume).disk().stream().toList();
+        }
+        if (volume.managedDrbd().isPresent()) {
+            return volume.managedDrbd().map(drbd -> drbd.devices().get(self)).map(Path::of).stream()
+                    .toList();
+        }
+        Path device = disk(group, volume);
+        return volume.drbd().isEmpty()
+                ? List.of(device)
+                : BlockStat.directory(device).stream()
+                        .flatMap(drbd -> FlushSpeed.below(drbd).stream())
+                        .map(lower -> Path.of("/dev/" + lower.getFileName()))
+                        .toList();
     }
 
     @Override

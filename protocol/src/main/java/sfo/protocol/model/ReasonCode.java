@@ -353,6 +353,16 @@ public enum ReasonCode {
             "The replicas are from different points in time",
             "Use `--accept-loss`, then check applications that span volumes",
             Weight.LOSSY),
+    RAID_DEGRADED(
+            Area.STORAGE,
+            "An md array, LVM RAID, ZFS pool or btrfs file system below a volume has [lost a disk](../storage/raid.md)",
+            "Replace the disk. The group stays where it is",
+            Weight.WARNS),
+    FLUSHES_DISABLED(
+            Area.STORAGE,
+            "A ZFS dataset or a hand-configured DRBD resource ignores flushes, so a power cut can lose acknowledged writes",
+            "Set `sync=standard`, or `disk-flushes yes` and `md-flushes yes`",
+            Weight.WARNS),
     VOLUME_UNCHECKED(
             Area.STORAGE,
             "A btrfs or ZFS volume could not be inspected",

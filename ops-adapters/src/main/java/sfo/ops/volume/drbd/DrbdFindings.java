@@ -49,6 +49,14 @@ final class DrbdFindings {
                         "Configure a diskless tiebreaker and quorum majority" + adjust));
             }
         }
+        for (String flushes : List.of("disk-flushes", "md-flushes")) {
+            if (settings.peers().stream().anyMatch(peer -> peer.value(flushes).equals("no"))) {
+                reasons.add(ReasonCode.FLUSHES_DISABLED.warns(
+                        subject + " has " + flushes
+                                + " no, so a power cut of both appliances can lose acknowledged writes",
+                        "Unless the disks' caches survive a power cut, set " + flushes + " yes" + adjust));
+            }
+        }
         if (settings.peers().stream()
                 .anyMatch(peer -> !peer.diskless() && peer.value("ko-count").equals("0"))) {
             reasons.add(stall(

@@ -22,8 +22,17 @@ record DrbdSettings(boolean version9, List<DrbdPeer> peers) {
     private static final Pattern PEER_COMMAND = Pattern.compile(" (?:new-peer|peer-device-options) \\S+ (\\d+)");
     private static final Pattern STATEMENT = Pattern.compile("(?m)^\\s*([\\w-]+)[ \\t]+\"?([^\\s\";]+)\"?;");
     /** The settings to keep. All others are dropped, because the input also contains the shared secret. */
-    private static final Set<String> USED =
-            Set.of("_name", "bitmap", "protocol", "ko-count", "fencing", "quorum", "on-no-quorum", "on-io-error");
+    private static final Set<String> USED = Set.of(
+            "_name",
+            "bitmap",
+            "protocol",
+            "ko-count",
+            "fencing",
+            "quorum",
+            "on-no-quorum",
+            "on-io-error",
+            "disk-flushes",
+            "md-flushes");
 
     /** Parses {@code drbdadm --dry-run up}, which resolves includes and inheritance and works while the resource is down. */
     static DrbdSettings configured(String commands) throws HostException {

@@ -151,6 +151,7 @@ public final class PoolImport implements Adapter<ImportedPool> {
             }
             throw e;
         }
+        zfs.honorFlushes(name, call);
         mount(name, point, call);
     }
 

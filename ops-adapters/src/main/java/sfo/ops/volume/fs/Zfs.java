@@ -22,6 +22,7 @@ import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
 import sfo.ops.exec.Streaming;
 import sfo.ops.exec.Tools;
+import sfo.protocol.model.ShellWord;
 
 /**
  * Runs the commands of the host's ZFS, either OpenZFS or zfs-fuse. Unless noted, it uses only options that both
@@ -165,7 +166,9 @@ public final class Zfs {
 
     private List<String> words(String... words) {
         List<String> argv = new ArrayList<>(within);
-        argv.addAll(List.of(words));
+        // ssh passes its arguments to a shell, and a dataset's name may contain spaces.
+        boolean remote = !within.isEmpty() && within.get(0).equals("ssh");
+        Stream.of(words).forEach(word -> argv.add(remote ? ShellWord.of(word) : word));
         return argv;
     }
 
@@ -378,6 +381,29 @@ public final class Zfs {
         return output.ok() ? Optional.of(output.out().strip()) : Optional.empty();
     }
 
+    /** The datasets at and below this one that have {@code sync=disabled}. zfs-fuse has no such property. */
+    public List<String> ignoringFlushes(String dataset, Call call) throws HostException {
+        Exec.Output output = run(call, "zfs", "list", "-H", "-r", "-o", "sync,name", dataset);
+        if (!output.ok() && Stream.of("invalid property", "does not exist").noneMatch(output.err()::contains)) {
+            throw new HostException("zfs list " + dataset + ": " + output.err().strip());
+        }
+        return output.out()
+                .lines()
+                .filter(line -> line.startsWith("disabled\t"))
+                .map(line -> line.split("\t", 2)[1])
+                .toList();
+    }
+
+    /** Turns flushes on in a dataset that the agent serves, and in those below it. */
+    public void honorFlushes(String dataset, Call call) throws HostException {
+        for (String each : ignoringFlushes(dataset, call)) {
+            set("sync", "standard", each, call);
+            call.progress()
+                    .accept("dataset " + each
+                            + " had sync=disabled, which loses acknowledged writes; it now has sync=standard");
+        }
+    }
+
     /** A numeric property, in bytes or in seconds since the epoch. */
     public long number(String property, String dataset, Call call) throws HostException {
         String value = need(call, "zfs", "get", "-H", "-p", "-o", "value", property, dataset)
@@ -426,13 +452,11 @@ public final class Zfs {
 
     /** Sends a full or incremental snapshot. The received dataset is not mounted. */
     public void send(String snapshot, Optional<String> since, Zfs there, String into, Call call) throws HostException {
-        List<String> from = new ArrayList<>(within);
-        from.addAll(List.of("zfs", "send"));
+        List<String> from = new ArrayList<>(List.of("zfs", "send"));
         since.ifPresent(other -> from.addAll(List.of("-i", other)));
         from.add(snapshot);
-        List<String> receive = new ArrayList<>(there.within);
-        receive.addAll(List.of("zfs", "receive", "-u", into));
-        Exec.Output output = exec.pipe(call, from, receive);
+        Exec.Output output =
+                exec.pipe(call, words(from.toArray(String[]::new)), there.words("zfs", "receive", "-u", into));
         if (!output.ok()) {
             String said = output.err().strip();
             String mend = said.contains("has been modified")

@@ -264,6 +264,7 @@ final class ZfsDataset extends SnapshotStore {
         }
         if (there.isEmpty()) {
             zfs.set("readonly", "off", dataset, call);
+            zfs.honorFlushes(dataset, call);
             zfs.needFree(call, "zfs", "mount", dataset);
         }
         if (!isMounted()) {

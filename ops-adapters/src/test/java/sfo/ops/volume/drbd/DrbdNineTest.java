@@ -210,6 +210,15 @@ class DrbdNineTest {
     }
 
     @Test
+    void disabledFlushesAreReported() {
+        String usual = configured;
+        for (String option : List.of("--disk-flushes=no", "--md-flushes=no")) {
+            configured = usual + "drbdsetup attach 0 /dev/sdb /dev/sdb internal " + option + "\n";
+            assertThat(findings()).as(option).containsExactly("FLUSHES-DISABLED WARNS");
+        }
+    }
+
+    @Test
     void anAmbiguousReplicaIsReported() {
         configured = configured.replace("--bitmap=no", "").replace("_name=b", "_name=node2");
         assertThat(findings()).contains("DRBD-PEER-UNKNOWN LOSSY");
