@@ -5,7 +5,7 @@
  * writes into large ones. A worker completes each command by taking a mutex, so the last batch is written then, and the
  * holes of an UNMAP are flushed.
  */
-#include "interpose.h"
+#include "unproved.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -54,7 +54,7 @@ static void end_run(void) {
 ssize_t pwrite(int fd, const void *data, size_t size, off_t offset) {
     /* For a WRITE SAME without data, tgtd passes a null pointer, which the kernel refuses. */
     bool continues = data && data == run.source && fd == run.fd && offset == run.end && size <= LARGEST_BLOCK;
-    if (continues && (run.batch || (run.batch = malloc(BATCH_BYTES)))) {
+    if (continues && (run.batch || (!is_unproved() && (run.batch = malloc(BATCH_BYTES))))) {
         if (run.size + size > BATCH_BYTES && !write_batch()) {
             /* This call fails the command, so its earlier blocks may be dropped. */
             run.size = 0;
@@ -108,6 +108,7 @@ int fallocate(int fd, int mode, off_t offset, off_t size) {
     if (plain >= 0) close(plain);
     run.fd = fd;
     run.has_holes = true;
+    if (is_unproved()) end_run();
     errno = error;
     return result;
 }

@@ -9,6 +9,7 @@
 #include "descriptors.h"
 #include "flush-rules.h"
 #include "shared-flush.h"
+#include "unproved.h"
 #include "write-behind.h"
 
 #include <errno.h>
@@ -79,7 +80,7 @@ static void flush_pending(int destination) {
  */
 static int queue_flush(int fd) {
     struct stat file;
-    if (!can_defer() || fstat(fd, &file) != 0) return flush(fd);
+    if (!can_defer() || is_unproved() || fstat(fd, &file) != 0) return flush(fd);
     for (unsigned i = 0; i < pending_count; i++) {
         if (pending[i].device == file.st_dev && pending[i].inode == file.st_ino) return 0;
     }

@@ -6,7 +6,7 @@
  * and their removal.
  * It only wraps and calls exported functions, and knows none of the server's data structures.
  */
-#include "../interpose.h"
+#include "../unproved.h"
 
 #include <dirent.h>
 #include <err.h>
@@ -55,6 +55,7 @@ static atomic_bool started, stopping, grace_over, server_in_grace = true;
 static atomic_int requests_in_flight, changes_in_flight, reclaims_in_flight;
 /* The server's directories of current and of previous client records. */
 static char records[PATH_MAX], old_records[PATH_MAX];
+static bool trusted;
 
 /* The thread that receives the end of a request also executes it. */
 static __thread struct execution {
@@ -197,9 +198,15 @@ static void advance_drain(void) {
     if (seconds_now() - since > LONGEST_DRAIN_SECONDS) unlink(join_path(path, run_directory, "draining"));
 }
 
+/* Whether this library is known to see every lock of this build. If not, a server waits for all clients. */
+static bool is_trusted(void) {
+    return !getenv("SFO_NFS_UNKNOWN_VERSION") && !is_unproved();
+}
+
 static void tick(void) {
     advance_drain();
     pthread_mutex_lock(&mutex);
+    if (!trusted && (trusted = is_trusted())) store_holds(STAMP);
     if (!grace_over && (grace_over = is_grace_over())) stop_waiting();
     maintain_holds(LINGER_SECONDS);
     for (struct client *client = clients, *next; client; client = next) {
@@ -234,12 +241,12 @@ EXPORTED int nfs_start_grace(void *event) {
     if (started) return REAL(nfs_start_grace)(event);
     char path[PATH_MAX];
     if (!records[0]) errx(1, "this version of NFS-Ganesha keeps its client records in an unknown place");
-    bool known_version = !getenv("SFO_NFS_UNKNOWN_VERSION");
+    trusted = is_trusted();
     recovery_begin();
     read_records(old_records);
     bool stamped = read_records(records);
-    load_holds(stamped && known_version ? STAMP : NULL);
-    store_holds(known_version ? STAMP : "incomplete");
+    load_holds(stamped && trusted ? STAMP : NULL);
+    store_holds(trusted ? STAMP : "incomplete");
     if (!stamped && REAL(mkdir)(join_path(path, records, STAMP_RECORD), 0700) != 0) warn("cannot create %s", path);
     /* The server would move the records, and delete them when its own period ends. They are needed until ours does. */
     loading_records = true;

@@ -131,8 +131,9 @@ public abstract class Cluster implements AutoCloseable {
             awaitMirrors(active, standby);
         }
         // Accept NO-MAJORITY in a pair: with a lease and no witness, the standby alone is never a majority.
-        standby.sfo.awaitCheck(check ->
-                check.exit() == 0 || (nodes().size() == 2 && check.blockers().equals(List.of("NO-MAJORITY"))));
+        standby.sfo.awaitCheck(check -> !check.codes().contains("SELF-TEST-PENDING")
+                && (check.exit() == 0
+                        || (nodes().size() == 2 && check.blockers().equals(List.of("NO-MAJORITY")))));
     }
     /** Cuts the power of the survivor's peer, and fails over. */
     public final Reply failOverTo(Node survivor, String... options) {

@@ -26,6 +26,7 @@ public final class ClusterSpec {
     private Engine engine = Engine.parse("sfo.engine", System.getProperty("sfo.engine", "builtin"));
     private int diskMebibytes;
     private Consumer<Cluster> preparation = cluster -> {};
+    boolean selfTests;
     String groupOptions = "";
     Optional<String> volumeOptions = Optional.of("--size 96M");
 
@@ -70,6 +71,12 @@ public final class ClusterSpec {
         diskMebibytes = mebibytes;
         return tools("nbdfuse");
     }
+    /** Lets each member test its servers. Otherwise it gets the verdicts of {@link CachedSelfTests}. */
+    public ClusterSpec withSelfTests() {
+        selfTests = true;
+        return this;
+    }
+
     /** Enables {@link Node#failStep} on real hosts. */
     public ClusterSpec stepFaults() {
         needs.add(Need.LOCAL_AGENTS);

@@ -103,4 +103,9 @@ final class NamespaceNode extends LocalNode {
     protected Disk newDisk(String name, int mebibytes) {
         return new NbdDisk(this, name, mebibytes);
     }
+
+    @Override
+    protected boolean runsThisMachinesServers() {
+        return true;
+    }
 }

@@ -29,6 +29,7 @@ public abstract class Node implements Shell {
     protected final AgentFiles files;
     protected final Programs programs;
     private final ClusterSpec spec;
+    private boolean booted;
     private final Map<String, Disk> disks = new ConcurrentHashMap<>();
 
     protected Node(ClusterSpec spec, AgentFiles files, Programs programs, String mainClass) {
@@ -103,6 +104,15 @@ public abstract class Node implements Shell {
     public final void boot() {
         switchOn();
         disks.values().forEach(Disk::attach);
+        if (runsThisMachinesServers() && !spec.selfTests && !isWitness() && !booted) {
+            CachedSelfTests.copyTo(this);
+        }
+        booted = true;
+    }
+
+    /** Whether it has real servers, and shares their files with the test. */
+    protected boolean runsThisMachinesServers() {
+        return false;
     }
 
     protected abstract void switchOn();

@@ -123,6 +123,14 @@ public interface Host {
         return List.of();
     }
 
+    /**
+     * Checks what the group's guarantees rest on here: the layers below its volumes, and the builds of its servers. The
+     * checks run in the background. The call's limit says how long to wait for them, and may be zero.
+     */
+    default List<Reason> probeFoundations(GroupDefinition group, boolean served, Call call) throws HostException {
+        return List.of();
+    }
+
     /** Reports the snapshot space of each volume that stores its snapshots as image files. */
     default List<ImageSpace> imageSpace(GroupDefinition group, Call call) throws HostException {
         return List.of();

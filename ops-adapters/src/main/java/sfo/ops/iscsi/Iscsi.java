@@ -37,7 +37,13 @@ final class Iscsi implements AutoCloseable {
     private static final int COMMAND = 0x01;
     private static final int REPLY = 0x21;
     private static final int DATA_IN = 0x25;
+    private static final byte DATA_OUT = 0x05;
+    private static final int READY_TO_TRANSFER = 0x31;
     private static final int REJECT = 0x3f;
+    /** The flags of a command. */
+    private static final int READS = 0xc1;
+
+    private static final int WRITES = 0xa1;
     /** The opcodes of NOP-In and asynchronous messages, which are ignored. */
     private static final int NOP_IN = 0x20;
 
@@ -263,15 +269,24 @@ final class Iscsi implements AutoCloseable {
         return ByteBuffer.wrap(keys).getInt(4) / 8;
     }
 
+    /** Sends a command with data that fits into one PDU. */
+    void write(int lun, byte[] data, int... block) throws IOException {
+        command(lun, WRITES, data, block);
+    }
+
     /** @param length the most bytes to expect */
     private byte[] command(int lun, int length, int... block) throws IOException {
+        return command(lun, READS, new byte[length], block);
+    }
+
+    private byte[] command(int lun, int flags, byte[] bytes, int[] block) throws IOException {
         for (int i = 0; ; i++) {
-            send(lun, length, block);
-            ByteBuffer data = ByteBuffer.allocate(length);
+            send(lun, flags, bytes.length, block);
+            ByteBuffer data = ByteBuffer.wrap(bytes);
             Pdu end = transfer(data);
             int outcome = end.header().get(3);
             if (outcome == 0) {
-                return Arrays.copyOf(data.array(), data.position());
+                return Arrays.copyOf(bytes, data.position());
             }
             if (outcome == RESERVATION_CONFLICT) {
                 throw new Reserved();
@@ -289,8 +304,8 @@ final class Iscsi implements AutoCloseable {
         }
     }
 
-    private void send(int lun, int length, int... block) throws IOException {
-        ByteBuffer request = header(COMMAND, 0xc1);
+    private void send(int lun, int flags, int length, int[] block) throws IOException {
+        ByteBuffer request = header(COMMAND, flags);
         request.put(9, (byte) lun).putInt(20, length).putInt(24, command++).putInt(28, status);
         for (int i = 0; i < block.length; i++) {
             request.put(32 + i, (byte) block[i]);
@@ -298,11 +313,22 @@ final class Iscsi implements AutoCloseable {
         send(request, new byte[0]);
     }
 
-    /** Reads the command's data into the buffer, and returns its final PDU. */
+    /** Receives or sends the command's data, and returns its final PDU. */
     private Pdu transfer(ByteBuffer data) throws IOException {
         while (true) {
             Pdu response = read();
             if (response.kind() == NOP_IN || response.kind() == ASYNC_MESSAGE) {
+                continue;
+            }
+            if (response.kind() == READY_TO_TRANSFER) {
+                // The answer repeats the LUN and the two tags.
+                ByteBuffer answer = ByteBuffer.allocate(HEADER)
+                        .put(DATA_OUT)
+                        .put((byte) 0x80)
+                        .put(8, response.header(), 8, 16);
+                byte[] whole = new byte[data.capacity()];
+                data.get(0, whole);
+                send(answer.putInt(28, status), whole);
                 continue;
             }
             if (response.kind() == REJECT) {

@@ -1,5 +1,6 @@
 package sfo.ops.iscsi;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import sfo.ops.iscsi.ServedTarget.Disk;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
+import sfo.ops.server.RunFiles;
 import sfo.ops.server.ServerLogs;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.plan.Facts;
@@ -33,6 +35,9 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
     private static final String THREADS = "8";
     /** tgtd ignores SIGTERM while it has targets. It has no unwritten data, so it can be killed at once. */
     private static final Duration GRACE = Duration.ZERO;
+
+    /** A fact, and a file in the server's directory. */
+    private static final String UNMODIFIED = "unmodified";
 
     private final GroupServers servers;
 
@@ -69,13 +74,20 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         if (!servers.listens(server, PORT) || !control.isReady(call)) {
             return Facts.of("running", "broken");
         }
-        return Facts.of("running", "yes", "targets", ServedTarget.text(ServedTarget.parse(control.targets(call))));
+        Facts facts =
+                Facts.of("running", "yes", "targets", ServedTarget.text(ServedTarget.parse(control.targets(call))));
+        return isUnmodified(server) ? facts.with(UNMODIFIED, "yes") : facts;
+    }
+
+    private static boolean isUnmodified(Server server) {
+        return Files.exists(server.file(UNMODIFIED));
     }
 
     @Override
     public boolean holds(IscsiServer resource, Facts facts) {
         try {
             return facts.get("running").equals("yes")
+                    && facts.get(UNMODIFIED).equals("yes") == resource.unmodified()
                     && facts.get("targets").equals(ServedTarget.text(wanted(resource)));
         } catch (HostException wrongResource) {
             return false;
@@ -93,7 +105,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
     @Override
     public void apply(IscsiServer resource, Call call) throws HostException {
         AllocatedFiles.need(resource);
-        make(resource, wanted(resource), call);
+        make(resource, wanted(resource), resource.unmodified(), call);
     }
 
     @Override
@@ -104,21 +116,24 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
             make(
                     resource,
                     before.get("running").equals("yes") ? ServedTarget.read(before.get("targets")) : List.of(),
+                    before.get(UNMODIFIED).equals("yes"),
                     call);
         }
     }
 
     /** Makes the server serve these targets, by reconfiguring it if possible and otherwise by restarting it. */
-    private void make(IscsiServer resource, List<ServedTarget> wanted, Call call) throws HostException {
+    private void make(IscsiServer resource, List<ServedTarget> wanted, boolean unmodified, Call call)
+            throws HostException {
         Server server = server(resource);
         TgtControl control = control(server);
         List<Path> seen = resource.mounts().values().stream().map(Path::of).toList();
         boolean inPlace = servers.listens(server, PORT)
                 && control.isReady(call)
+                && isUnmodified(server) == unmodified
                 && servers.hiddenFrom(server, seen).isEmpty();
         Call series = call.forSeriesOf(ServedTarget.countDisks(wanted));
         if (!inPlace) {
-            start(server, control, seen, series);
+            start(server, control, seen, unmodified, series);
         }
         try {
             change(control, wanted, seen, series);
@@ -127,12 +142,16 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
         }
     }
 
-    private void start(Server server, TgtControl control, List<Path> seen, Call call) throws HostException {
+    private void start(Server server, TgtControl control, List<Path> seen, boolean unmodified, Call call)
+            throws HostException {
         servers.stop(server, GRACE, call);
         // A private control socket keeps this tgtd apart from those of the host and of other groups.
         String socket = "TGT_IPC_SOCKET=" + server.file("control");
         List<String> command = new ArrayList<>(List.of("env", socket));
-        command.addAll(Preload.prepare(servers, server, List.of(Preload.BATCH_WRITE_SAME)));
+        command.addAll(Preload.prepare(servers, server, unmodified ? List.of() : List.of(Preload.BATCH_WRITE_SAME)));
+        if (unmodified) {
+            RunFiles.write(server.file(UNMODIFIED), "");
+        }
         command.addAll(List.of("tgtd", "--foreground", "--nr_iothreads", THREADS));
         servers.start(server, PORT, command, seen, call);
         servers.awaitListening(server, PORT, call);

@@ -36,6 +36,7 @@ import sfo.ops.autoservice.RestoreMark;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.drill.AfterDrills;
 import sfo.ops.drill.ReplicaDrills;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Systemd;
 import sfo.ops.exec.Tools;
@@ -57,6 +58,7 @@ import sfo.ops.offsite.MountedViews;
 import sfo.ops.offsite.RunningRestores;
 import sfo.ops.offsite.VolumeRestores;
 import sfo.ops.restore.RestoreGuards;
+import sfo.ops.selftest.SelfTests;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.UnitAdapter;
 import sfo.ops.share.Accounts;
@@ -121,6 +123,8 @@ public final class LinuxHost implements Host, AutoCloseable {
     private final SnapshotMirror snapshots;
     private final VolumeBackEnds mirror;
     private final SlowFlushes slowFlushes;
+    private final LayerFindings layers;
+    private final SelfTests selfTests;
     private final GroupServers servers;
     private final Adapter<Resource.NfsServer> kernelNfs;
     private final KernelIscsiAdapter kernelIscsi;
@@ -167,7 +171,9 @@ public final class LinuxHost implements Host, AutoCloseable {
                 this::mountPoint,
                 exec);
         slowFlushes = new SlowFlushes(exec, mirror, settings.appliance());
-        servers = new GroupServers(exec, settings.run());
+        layers = new LayerFindings(exec, mirror, settings.appliance());
+        selfTests = new SelfTests(exec, settings.appliance(), settings.data(), settings.run(), Bundled::read);
+        servers = selfTests.servers();
         restores = new RestoreGuards(exec, servers, settings.run().resolve("restore"), this::mountPoint);
         kernelNfs = new KernelNfsAdapter(exec, servers);
         kernelIscsi = new KernelIscsiAdapter(new LioModules(exec));
@@ -437,6 +443,13 @@ public final class LinuxHost implements Host, AutoCloseable {
     }
 
     @Override
+    public List<Reason> probeFoundations(GroupDefinition group, boolean served, Call call) throws HostException {
+        List<Reason> found = new ArrayList<>(layers.of(group, served, call));
+        found.addAll(selfTests.findings(group, call));
+        return found;
+    }
+
+    @Override
     public List<ImageSpace> imageSpace(GroupDefinition group, Call call) throws HostException {
         return new ImageSpaces(ownMirror, drbd, this::mountPoint).of(group, call);
     }
@@ -599,6 +612,7 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     @Override
     public void close() {
+        selfTests.close();
         restores.close();
         drills.close();
         gate.close();

@@ -103,7 +103,7 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
         } else if (resource instanceof Resource.AnsweringShares r) {
             rest = new Resource.AnsweringShares(r.group(), sharesWithout(r.shares(), names), r.address());
         } else if (resource instanceof Resource.IscsiServer r) {
-            rest = new Resource.IscsiServer(r.group(), targetsWithout(r.targets(), names), r.mounts(), r.portals());
+            rest = r.withTargets(targetsWithout(r.targets(), names));
         } else if (resource instanceof Resource.AnsweringTargets r) {
             rest = new Resource.AnsweringTargets(r.group(), targetsWithout(r.targets(), names), r.address());
         }

@@ -17,6 +17,7 @@ final class Nics {
      * the peer is in use.
      */
     private static final Set<String> PAIRS = Set.of("veth");
+
     private static final int ATTEMPTS = 5;
 
     private final Ip ip;
@@ -78,7 +79,9 @@ final class Nics {
     List<Carried> carried(Call call) throws HostException {
         List<Carried> groups = new ArrayList<>();
         for (Namespace group : Namespace.groupHosts()) {
-linksIn(group, call).stream().filter(Ip.Link::isSubinterface).forEach(link -> groups.add(new Carried(group, link)));
+            linksIn(group, call).stream()
+                    .filter(Ip.Link::isSubinterface)
+                    .forEach(link -> groups.add(new Carried(group, link)));
         }
         return groups;
     }

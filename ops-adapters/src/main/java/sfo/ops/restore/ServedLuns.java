@@ -315,9 +315,7 @@ final class ServedLuns {
         if (running.isPresent()) {
             IscsiServer all = running.get().server;
             List<IscsiTarget> targets = all.targets().stream().filter(wanted).toList();
-            running.get()
-                    .adapter
-                    .apply(new IscsiServer(all.group(), targets, all.mounts(), all.portals()), Call.within(RESTART));
+            running.get().adapter.apply(all.withTargets(targets), Call.within(RESTART));
         }
     }
 }

@@ -30,9 +30,18 @@ public final class FlushRules {
 
     private FlushRules() {}
 
+    /** The comment line that tells a server's start which libraries to load. */
+    public static String librariesOf(Optional<ServerSettings> settings, List<Share> shares) {
+        if (settings.filter(ServerSettings::unmodified).isPresent()) {
+            return Preload.UNMODIFIED;
+        }
+        return needLibrary(settings, shares) ? Preload.SYNCED : "";
+    }
+
     /** @param settings empty if release 0.1.0 made the plan */
-    public static boolean needLibrary(Optional<ServerSettings> settings, List<Share> shares) {
-        return settings.filter(group -> !group.relaxed()
+    private static boolean needLibrary(Optional<ServerSettings> settings, List<Share> shares) {
+        return settings.filter(group -> !group.unmodified())
+                .filter(group -> !group.relaxed()
                         || shares.stream().anyMatch(share -> Durability.of(share, group) == Durability.STRICT))
                 .isPresent();
     }

@@ -26,6 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Bundled;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.exec.ProcFs;
@@ -79,6 +80,8 @@ public final class GroupServers {
     private static final Map<Resident, String> MARKS = new ConcurrentHashMap<>();
     private static final int MOST_MARKS = 4096;
 
+    final Preload.Policy libraries;
+
     private final Exec exec;
     private final Path runDir;
     /** The processes whose exit is reported to the listeners. */
@@ -88,6 +91,11 @@ public final class GroupServers {
 
     /** @param runDir the agent's run directory; each server uses {@code servers/GROUP/KIND} below it */
     public GroupServers(Exec exec, Path runDir) {
+        this(exec, runDir, new Preload.Policy(Bundled::read, kind -> true, List.of()));
+    }
+
+    public GroupServers(Exec exec, Path runDir, Preload.Policy libraries) {
+        this.libraries = libraries;
         this.exec = exec;
         this.runDir = runDir.toAbsolutePath().normalize();
     }
@@ -98,6 +106,14 @@ public final class GroupServers {
         Path folder = runDir.resolve("servers").resolve(group).resolve(kind);
         String where = Integer.toHexString(folder.toString().hashCode());
         return new Server(group, kind, folder, "sfo-" + group + "-" + kind + "-" + where);
+    }
+
+    /** The servers of this kind that have a runtime directory. */
+    List<Server> all(String kind) throws HostException {
+        return RunFiles.list(runDir.resolve("servers")).stream()
+                .filter(group -> Files.isDirectory(group.resolve(kind)))
+                .map(group -> server(String.valueOf(group.getFileName()), kind))
+                .toList();
     }
 
     /** The path of the group's network namespace, as {@code ip netns} creates it. */

@@ -4,10 +4,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Bundled;
+import sfo.ops.exec.ReplacedCode;
 import sfo.ops.server.GroupServers.Server;
 
 /** The libraries that are preloaded into a group's servers (ADR 0010). Their sources are in {@code src/main/c}. */
@@ -16,12 +20,35 @@ public enum Preload {
     DRAIN_CLIENTS("drain-clients.so"),
     LINUX_HANDLES("linux-handles.so"),
     BATCH_WRITE_SAME("batch-write-same.so"),
-    GANESHA_RECOVERY("ganesha-recovery.so");
+    GANESHA_RECOVERY("ganesha-recovery.so"),
+    TRACE_FLUSHES("trace-flushes.so");
 
     /** A comment line for the configuration of a server that runs with {@link #SYNC_CHANGES}. */
     public static final String SYNCED = "# Every change is flushed by sync-changes.so.\n";
 
-    private final String file;
+    /** A comment line for the configuration of a server that runs without any library. */
+    public static final String UNMODIFIED = "# This server runs unmodified.\n";
+
+    /**
+     * A server's file that is empty if its build has passed the self-test. The libraries read its size (see
+     * {@code unproved.h}), and smb.conf includes it.
+     */
+    public static final String UNPROVED = "unproved";
+
+    public final String file;
+
+    @FunctionalInterface
+    public interface Source {
+        byte[] read(String file) throws IOException;
+    }
+
+    /**
+     * How a host loads the libraries.
+     *
+     * @param proved whether the installed build of this kind of server has passed the self-test
+     * @param added further libraries for every server
+     */
+    public record Policy(Source source, Predicate<String> proved, List<Preload> added) {}
 
     Preload(String file) {
         this.file = file;
@@ -31,17 +58,44 @@ public enum Preload {
     public static List<String> prepare(GroupServers servers, Server server, List<Preload> libraries)
             throws HostException {
         Path script = servers.script("preload.sh", server);
-        for (Preload library : libraries) {
-            unpack(server, library.file);
+        Policy policy = servers.libraries;
+        for (Preload library :
+                Stream.concat(libraries.stream(), policy.added().stream()).toList()) {
+            unpack(policy.source(), server, library.file);
         }
+        boolean proved = libraries.isEmpty() || policy.proved().test(server.kind());
+        RunFiles.write(server.file(UNPROVED), proved ? "" : "sync always = yes\n");
         return List.of("/bin/sh", script.toString());
+    }
+
+    /** Lets the running servers rely on their libraries, if they run exactly the code that has just passed the self-test. */
+    public static void endCaution(GroupServers servers, String kind) throws HostException, IOException {
+        for (Server server : servers.all(kind)) {
+            boolean tested = Files.exists(server.file(UNPROVED))
+                    && servers.processes(server).stream()
+                            .allMatch(process -> ReplacedCode.of(process.pid()).isEmpty());
+            for (Preload library : values()) {
+                Path copy = server.file(library.file);
+                tested &= !Files.exists(copy)
+                        || Arrays.equals(
+                                Files.readAllBytes(copy),
+                                servers.libraries.source().read(library.file));
+            }
+            if (tested) {
+                RunFiles.write(server.file(UNPROVED), "");
+            }
+        }
     }
 
     /** Copies a bundled library or program to the server's directory. */
     public static void unpack(Server server, String name) throws HostException {
+        unpack(Bundled::read, server, name);
+    }
+
+    private static void unpack(Source source, Server server, String name) throws HostException {
         Path copy = server.file(name);
         try {
-            Files.write(copy, Bundled.read(name));
+            Files.write(copy, source.read(name));
         } catch (IOException e) {
             throw new HostException("cannot write " + copy + ": " + e.getMessage(), e);
         }

@@ -39,7 +39,9 @@ public final class ServerFindings {
         Server smb = servers.server(group.name(), "smb");
         boolean unsynced = isUnsynced(smb)
                 || (!group.byKernel().contains(KernelServer.NFS) && isUnsynced(servers.server(group.name(), "nfs")));
-        if (unsynced && !group.serverSettings().relaxed()) {
+        if (unsynced
+                && !group.serverSettings().relaxed()
+                && !group.serverSettings().unmodified()) {
             found.add(ReasonCode.CHANGES_NOT_DURABLE.warns(
                     "An earlier release started the servers of group " + group.name()
                             + ". A power cut can lose acknowledged changes, such as a rename.",

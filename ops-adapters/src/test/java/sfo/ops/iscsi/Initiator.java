@@ -39,8 +39,12 @@ public final class Initiator implements AutoCloseable {
 
     /** WRITE SAME (16) with the NDOB bit, for blocks 0 to 63. */
     int zeroWithoutData() {
-        byte[] command = ByteBuffer.allocate(16).put((byte) 0x93).put((byte) 1).put(13, (byte) 64).array();
-        return status("iscsi_scsi_command_sync", session, 1, pointer("scsi_create_task", 16, command, 0, 0), null);
+        byte[] command = ByteBuffer.allocate(16)
+                .put((byte) 0x93)
+                .put((byte) 1)
+                .put(13, (byte) 64)
+                .array();
+        return status("iscsi_scsi_command_sync", session, 1, pointer("scsi_create_task", 16, command, 0, 0), 0L);
     }
 
     /** Unmaps this many separate ranges in one command. */

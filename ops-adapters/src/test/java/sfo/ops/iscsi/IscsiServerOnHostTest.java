@@ -420,7 +420,8 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     void aWriteSameWithoutDataIsAnsweredAsByPlainTgt() throws Exception {
         adapter.apply(served, call());
         host.open();
-        try (Initiator initiator = new Initiator(host, ME, served.targets().get(0).iqn())) {
+        try (Initiator initiator =
+                new Initiator(host, ME, served.targets().get(0).iqn())) {
             // Give every worker thread an earlier write.
             for (int block = 0; block < 32; block++) {
                 assertThat(initiator.write(block)).isZero();

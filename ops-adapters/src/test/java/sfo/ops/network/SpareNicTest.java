@@ -1,7 +1,5 @@
 package sfo.ops.network;
 
-import sfo.ops.exec.Exec;
-import java.util.concurrent.atomic.AtomicInteger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -9,6 +7,7 @@ import static sfo.ops.network.TestNetwork.V4;
 import static sfo.ops.network.TestNetwork.V6;
 
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.Adapter;
+import sfo.ops.exec.Exec;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.ClosedInterface;
@@ -138,8 +138,11 @@ class SpareNicTest extends Sandbox {
     @Test
     void aSurveySurvivesAGroupThatIsLeaving() throws Exception {
         AtomicInteger kills = new AtomicInteger(2);
-        lan.restartAgent("b", new Exec(argv -> argv.contains(groupNamespace.toString()) && kills.getAndDecrement() > 0
-                ? List.of("sh", "-c", "kill -9 $$") : argv));
+        lan.restartAgent(
+                "b",
+                new Exec(argv -> argv.contains(groupNamespace.toString()) && kills.getAndDecrement() > 0
+                        ? List.of("sh", "-c", "kill -9 $$")
+                        : argv));
 
         assertThat(lan.network("b").nics(call())).extracting(NicView::device).contains("eth1");
         assertThat(kills).hasNegativeValue();

@@ -40,11 +40,14 @@ class ImportedFunctionsTest extends Sandbox {
         List<Path> objects = withLibraries(Exec.find("smbd").orElseThrow(), "samba|smb|tdb|libacl");
         Stream.concat(SmbOptions.MODULES.stream(), Stream.of("shadow_copy2"))
                 .forEach(module -> objects.addAll(installed("samba/vfs/" + module + ".so")));
-        assertCovered(objects, "sync-changes.so", Map.of(
-                "open fopen mkstemp mkostemp truncate utime unlink remove", OWN_FILES,
-                "mmap", "only for databases, which Samba flushes itself where they are persistent",
-                "sendfile", "only to a socket",
-                "splice", "only with min receivefile size, which no share can set"));
+        assertCovered(
+                objects,
+                "sync-changes.so",
+                Map.of(
+                        "open fopen mkstemp mkostemp truncate utime unlink remove", OWN_FILES,
+                        "mmap", "only for databases, which Samba flushes itself where they are persistent",
+                        "sendfile", "only to a socket",
+                        "splice", "only with min receivefile size, which no share can set"));
     }
 
     @Test
@@ -52,22 +55,33 @@ class ImportedFunctionsTest extends Sandbox {
         require("ganesha.nfsd", "nm");
         List<Path> objects = withLibraries(Exec.find("ganesha.nfsd").orElseThrow(), "ganesha|libacl");
         objects.addAll(installed("ganesha/libfsalvfs.so"));
-        assertCovered(objects, "sync-changes.so", Map.of(
-                "open fopen mkstemp mkdtemp unlink", OWN_FILES,
-                "creat", "only for the records of revoked delegations, and no export grants delegations"));
+        assertCovered(
+                objects,
+                "sync-changes.so",
+                Map.of(
+                        "open fopen mkstemp mkdtemp unlink",
+                        OWN_FILES,
+                        "creat",
+                        "only for the records of revoked delegations, and no export grants delegations"));
     }
 
     @Test
     void ofTgt() throws Exception {
         require("tgtd", "nm");
-        assertCovered(List.of(Exec.find("tgtd").orElseThrow()), "batch-write-same.so", Map.of(
-                "fopen mkdir mknod unlink write", OWN_FILES,
-                "ioctl syscall io_submit", "only for kinds of backing store that the agent does not select"));
+        assertCovered(
+                List.of(Exec.find("tgtd").orElseThrow()),
+                "batch-write-same.so",
+                Map.of(
+                        "fopen mkdir mknod unlink write",
+                        OWN_FILES,
+                        "ioctl syscall io_submit",
+                        "only for kinds of backing store that the agent does not select"));
     }
 
     /** @param explained the reasons, by the names of the functions */
     private void assertCovered(List<Path> objects, String library, Map<String, String> explained) throws Exception {
-        Set<String> covered = new TreeSet<>(symbols("--defined-only", Files.write(dir.resolve(library), Bundled.read(library))));
+        Set<String> covered =
+                new TreeSet<>(symbols("--defined-only", Files.write(dir.resolve(library), Bundled.read(library))));
         Set<String> excused = explained.keySet().stream()
                 .flatMap(names -> Stream.of(names.split(" ")))
                 .collect(Collectors.toSet());
@@ -76,7 +90,9 @@ class ImportedFunctionsTest extends Sandbox {
         for (Path object : objects) {
             for (String symbol : symbols("--undefined-only", object)) {
                 // The large-file and the fortified variant of a function each need their own wrapper.
-                String function = symbol.replaceFirst("^__", "").replaceFirst("_(2|chk)$", "").replace("64", "");
+                String function = symbol.replaceFirst("^__", "")
+                        .replaceFirst("_(2|chk)$", "")
+                        .replace("64", "");
                 if (CHANGES_FILES.matcher(function).matches()) {
                     imported.add(function);
                     if (!covered.contains(symbol) && !excused.contains(function)) {

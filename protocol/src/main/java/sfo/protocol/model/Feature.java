@@ -63,7 +63,9 @@ public enum Feature {
     /** The agent stores and applies {@link Nic#ipvlan} and {@link Nic#noMacTest}. */
     NIC_OPTIONS,
     /** The agent accepts a LUN that {@linkplain Lun#needsImportSupport has the number 0 or another server's serial}. */
-    IMPORTED_LUNS;
+    IMPORTED_LUNS,
+    /** The agent stores and applies {@link ServerSettings#unmodified}. */
+    UNMODIFIED_SERVERS;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

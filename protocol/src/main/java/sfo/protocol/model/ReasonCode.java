@@ -488,6 +488,21 @@ public enum ReasonCode {
             "A share with client durability is served strictly, because it overlaps a strict share or the kernel NFS server exports it",
             "Give the share its own directory, or use NFS-Ganesha",
             Weight.WARNS),
+    SELF_TEST_PENDING(
+            Area.HOST,
+            "The installed build of a server has not had its [self-test](../shares/libraries.md#the-self-test), so it runs with safe settings",
+            "Wait, or remove the obstacle that the finding names",
+            Weight.WARNS),
+    SELF_TEST_FAILED(
+            Area.HOST,
+            "A preloaded library does not work with the installed build of a server, so the server runs with [safe settings](../shares/libraries.md#the-self-test)",
+            "Install the build of Debian 12 or 13, or accept the limits that the finding names",
+            Weight.WARNS),
+    SERVERS_UNMODIFIED(
+            Area.HOST,
+            "The group runs its servers [without the agent's libraries](../shares/libraries.md#unmodified-servers)",
+            "Run `sfo group set GROUP --unmodified-servers off`",
+            Weight.WARNS),
     SLOW_FLUSHES(
             Area.HOST,
             "A volume with strict shares is on a disk that flushes slowly, so work on small files is slow",

@@ -3,18 +3,20 @@ package sfo.protocol.model;
 import com.fasterxml.jackson.annotation.JsonInclude;
 
 /**
- * The settings of a group's SMB and NFS servers.
+ * The settings of a group's servers.
  *
  * @param relaxed whether the servers may acknowledge a change before it is on disk; data writes are not affected
  * @param nfsLease how long an NFSv4 client can be silent without losing its locks, in seconds
  * @param nfs3Locks whether NFSv3 clients can lock files. It is turned on when a group is created
  * @param clientDurability whether the servers store a change at once only if the client asks for that
+ * @param unmodified whether Samba, NFS-Ganesha and tgt run without the preloaded libraries
  */
 public record ServerSettings(
         boolean relaxed,
         int nfsLease,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean nfs3Locks,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean clientDurability) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean clientDurability,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean unmodified) {
     /** The minimum NFS lease of the kernel's server, in seconds. */
     public static final int SHORTEST_LEASE = 10;
 
@@ -41,6 +43,14 @@ public record ServerSettings(
         this(relaxed, nfsLease, nfs3Locks, false);
     }
 
+    public ServerSettings(boolean relaxed, int nfsLease, boolean nfs3Locks, boolean clientDurability) {
+        this(relaxed, nfsLease, nfs3Locks, clientDurability, false);
+    }
+
+    public ServerSettings withUnmodified(boolean changed) {
+        return new ServerSettings(relaxed, nfsLease, nfs3Locks, clientDurability, changed);
+    }
+
     public Durability durability() {
         if (relaxed) {
             return Durability.RELAXED;
@@ -49,11 +59,12 @@ public record ServerSettings(
     }
 
     public ServerSettings withDurability(Durability changed) {
-        return new ServerSettings(changed == Durability.RELAXED, nfsLease, nfs3Locks, changed == Durability.CLIENT);
+        return new ServerSettings(
+                changed == Durability.RELAXED, nfsLease, nfs3Locks, changed == Durability.CLIENT, unmodified);
     }
 
     public ServerSettings withNfs3Locks(boolean changed) {
-        return new ServerSettings(relaxed, nfsLease, changed, clientDurability);
+        return new ServerSettings(relaxed, nfsLease, changed, clientDurability, unmodified);
     }
 
     public ServerSettings withRelaxed(boolean changed) {
@@ -61,6 +72,6 @@ public record ServerSettings(
     }
 
     public ServerSettings withNfsLease(int seconds) {
-        return new ServerSettings(relaxed, seconds, nfs3Locks, clientDurability);
+        return new ServerSettings(relaxed, seconds, nfs3Locks, clientDurability, unmodified);
     }
 }

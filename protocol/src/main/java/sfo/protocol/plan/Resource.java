@@ -378,6 +378,7 @@ public sealed interface Resource {
      *
      * @param mounts the mount points, by volume name
      * @param portals each {@code address:port} on which LIO listens; empty for tgt, which listens on all addresses
+     * @param unmodified see {@link ServerSettings#unmodified}
      */
     record IscsiServer(
             String group,
@@ -385,10 +386,20 @@ public sealed interface Resource {
             Map<String, String> mounts,
 
             @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
-            List<String> portals)
+            List<String> portals,
+
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean unmodified)
             implements Resource {
+        public IscsiServer(String group, List<IscsiTarget> targets, Map<String, String> mounts, List<String> portals) {
+            this(group, targets, mounts, portals, false);
+        }
+
         public IscsiServer(String group, List<IscsiTarget> targets, Map<String, String> mounts) {
             this(group, targets, mounts, List.of());
+        }
+
+        public IscsiServer withTargets(List<IscsiTarget> others) {
+            return new IscsiServer(group, others, mounts, portals, unmodified);
         }
 
         @Override

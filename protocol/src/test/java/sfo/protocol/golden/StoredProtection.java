@@ -58,6 +58,12 @@ final class StoredProtection {
         all.put(
                 "group-event.defined.nfs3-locks",
                 new GroupEvent.Defined(1, Stored.GROUP.withServerSettings(settings.withNfs3Locks(true)), Stored.AT));
+        all.put(
+                "group-event.defined.unmodified-servers",
+                new GroupEvent.Defined(1, Stored.GROUP.withServerSettings(settings.withUnmodified(true)), Stored.AT));
+        all.put(
+                "resource.iscsi-server.unmodified",
+                new Resource.IscsiServer("g1", List.of(), Map.of(), List.of(), true));
         all.putAll(Map.of(
                 "group-event.defined.protected",
                 new GroupEvent.Defined(1, group, Stored.AT),

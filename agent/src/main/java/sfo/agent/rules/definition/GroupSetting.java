@@ -62,7 +62,15 @@ public enum GroupSetting {
             "Serve or refuse the locks of NFSv3 clients. This is off in groups that an earlier release created. A change restarts the NFS server.",
             group -> group.serverSettings().nfs3Locks() ? "on" : "off",
             (group, value, now) ->
-                    group.withServerSettings(group.serverSettings().withNfs3Locks(value.equals("on"))));
+                    group.withServerSettings(group.serverSettings().withNfs3Locks(value.equals("on")))),
+    UNMODIFIED_SERVERS(
+            "unmodified-servers",
+            SettingType.Choice.ON_OFF,
+            "off",
+            "Run Samba, NFS-Ganesha and tgt without the agent's libraries, for example to report a bug to their maintainers. Of the acknowledged changes, only writes then survive a power cut. A change restarts the servers.",
+            group -> group.serverSettings().unmodified() ? "on" : "off",
+            (group, value, now) ->
+                    group.withServerSettings(group.serverSettings().withUnmodified(value.equals("on"))));
 
     private interface Setter {
         GroupDefinition set(GroupDefinition group, String value, ZonedDateTime now);

@@ -26,6 +26,13 @@ public final class ClientRules {
                             + " changes other than writes, such as a rename or a server-side copy.",
                     "run on the active appliance: sfo group set " + group.name() + " --durability strict"));
         }
+        if (group.serverSettings().unmodified()) {
+            reasons.add(ReasonCode.SERVERS_UNMODIFIED.warns(
+                    "Group " + group.name()
+                            + " runs its servers unmodified. A power cut can lose acknowledged changes other"
+                            + " than writes, and a move interrupts SMB requests and makes NFS clients wait for the full grace period.",
+                    "run on the active appliance: sfo group set " + group.name() + " --unmodified-servers off"));
+        }
         reasons.addAll(clientDurability(group));
         for (Volume volume : group.volumes()) {
             if (group.byKernel().contains(KernelServer.NFS)

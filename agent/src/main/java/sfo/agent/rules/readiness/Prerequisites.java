@@ -177,6 +177,9 @@ public final class Prerequisites {
         } else if (group.shares().stream().anyMatch(share -> share.options().containsKey(Durability.OPTION))) {
             used.put(Feature.CLIENT_DURABILITY, "--durability for a share");
         }
+        if (group.serverSettings().unmodified()) {
+            used.put(Feature.UNMODIFIED_SERVERS, "the group setting --unmodified-servers on");
+        }
         if (group.serverSettings().nfs3Locks()) {
             used.put(Feature.NFS3_LOCKS, "the group setting --nfs3-locks on");
         }

@@ -260,7 +260,12 @@ public final class Planner {
         }
         List<IscsiTarget> targets = in.group().targets();
         if (!targets.isEmpty()) {
-            Resource server = new Resource.IscsiServer(group, targets, mounts, portals(in.group()));
+            Resource server = new Resource.IscsiServer(
+                    group,
+                    targets,
+                    mounts,
+                    portals(in.group()),
+                    in.group().serverSettings().unmodified());
             String started = add(steps, "servers.iscsi", Phase.SERVERS, server, base, 30_000);
             Resource asked = new Resource.AnsweringTargets(group, targets, address);
             answering.add(add(steps, "verify.iscsi", Phase.VERIFY, asked, List.of(started), 30_000));

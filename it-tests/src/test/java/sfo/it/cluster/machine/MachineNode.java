@@ -175,4 +175,9 @@ public class MachineNode extends Node implements MachineShell {
     protected Disk newDisk(String name, int mebibytes) {
         return machine.addDisk(mebibytes);
     }
+
+    @Override
+    protected boolean runsThisMachinesServers() {
+        return data().startsWith(home());
+    }
 }

@@ -4,7 +4,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.HostException;
 import sfo.ops.server.FlushRules;
-import sfo.ops.server.Preload;
 import sfo.protocol.plan.Resource.NfsServer;
 
 /** The server-wide blocks of a group's ganesha.conf. */
@@ -50,7 +49,7 @@ final class NfsGlobals {
         out.append("; changes are lost. See: sfo share\n");
         server.settings()
                 .ifPresent(settings -> out.append(LEASE + settings.nfsLease() + "\n")
-                        .append(FlushRules.needLibrary(server.settings(), server.shares()) ? Preload.SYNCED : ""));
+                        .append(FlushRules.librariesOf(server.settings(), server.shares())));
         out.append("NFS_CORE_PARAM {\n    Protocols = 3, 4;\n    NFS_Port = 2049;\n    MNT_Port = 20048;\n");
         out.append("    mount_path_pseudo = true;\n    fsid_device = false;\n");
         boolean locks = NfsLocks.enabled(server);

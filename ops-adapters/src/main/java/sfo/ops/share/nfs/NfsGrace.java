@@ -90,13 +90,18 @@ public final class NfsGrace {
                 .toList();
     }
 
+    /** Whether the library has taken over the running server's grace period. */
+    boolean isReported() {
+        return Files.exists(server.file(WAITS));
+    }
+
     /** Stops waiting, and returns a message for the operator. */
     public String end(Call call) throws HostException {
         String subject = "the NFS server of " + server.group();
-        if (!Files.exists(server.file(WAITS)) && !servers.processes(server).isEmpty()) {
+        if (!isReported() && !servers.processes(server).isEmpty()) {
             throw new HostException(
                     subject
-                            + " does not report its grace period, as when an earlier release started it; the period ends by itself");
+                            + " does not report its grace period, as when it runs unmodified or an earlier release started it; the period ends by itself");
         }
         List<Wait> waits = waits("now");
         if (waits.isEmpty()) {

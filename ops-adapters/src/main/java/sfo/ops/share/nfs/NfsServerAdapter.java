@@ -290,10 +290,9 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         argv.addAll(List.of("/bin/sh", script, server.folder().toString()));
         RunFiles.write(server.file(NfsGlobals.V4_FILE), NfsGlobals.v4(resource, lease, grace));
         boolean synced = config.contains(Preload.SYNCED);
-        Preload.prepare(
-                servers,
-                server,
-                synced ? List.of(Preload.GANESHA_RECOVERY, Preload.SYNC_CHANGES) : List.of(Preload.GANESHA_RECOVERY));
+        List<Preload> libraries =
+                synced ? List.of(Preload.GANESHA_RECOVERY, Preload.SYNC_CHANGES) : List.of(Preload.GANESHA_RECOVERY);
+        Preload.prepare(servers, server, config.contains(Preload.UNMODIFIED) ? List.of() : libraries);
         servers.start(server, PORT, argv, seen, call);
         if (!synced) {
             durable(state, call);

@@ -43,6 +43,13 @@ final class Rpc implements AutoCloseable {
             return this;
         }
 
+        Xdr numbers(int... values) {
+            for (int value : values) {
+                number(value);
+            }
+            return this;
+        }
+
         Xdr opaque(byte[] value) {
             number(value.length);
             bytes.writeBytes(value);

@@ -24,14 +24,16 @@ final class ConfChange {
     /** Parses each section's parameters. Omits those that can change without a restart or a new connection. */
     private static Map<String, Map<String, String>> parse(String config) {
         Map<String, Map<String, String>> sections = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        SmbConf.sections(SmbConf.withoutLogonSettings(config).replace(SmbConf.NO_DIRECTORY_LEASES, "")).forEach((name, text) -> {
-            Map<String, String> parameters = new TreeMap<>();
-            PreviousVersions.without(text)
-                    .lines()
-                    .map(line -> line.split("=", 2))
-                    .forEach(parts -> parameters.put(parts[0].strip(), parts.length > 1 ? parts[1].strip() : ""));
-            sections.put(name, parameters);
-        });
+        SmbConf.sections(SmbConf.withoutConnectionSettings(config).replace(SmbConf.NO_DIRECTORY_LEASES, ""))
+                .forEach((name, text) -> {
+                    Map<String, String> parameters = new TreeMap<>();
+                    PreviousVersions.without(text)
+                            .lines()
+                            .map(line -> line.split("=", 2))
+                            .forEach(parts ->
+                                    parameters.put(parts[0].strip(), parts.length > 1 ? parts[1].strip() : ""));
+                    sections.put(name, parameters);
+                });
         return sections;
     }
 

@@ -44,7 +44,7 @@ final class Smb2 implements AutoCloseable {
     private static final int PENDING = 0x103;
     private static final int MORE = 0xC0000016;
     private static final int CAN_PERSIST_HANDLES = 0x10;
-    private static final int HEADER = 64;
+    static final int HEADER = 64;
     private static final int MAX_REPLY = 1 << 20;
 
     private static final short NEGOTIATE = 0;
@@ -112,7 +112,7 @@ final class Smb2 implements AutoCloseable {
         need("anonymous session", ask(SESSION_SETUP, setup(nobody)), 0);
     }
 
-    private static void need(String what, int status, int wanted) throws IOException {
+    static void need(String what, int status, int wanted) throws IOException {
         if (status != wanted) {
             throw new IOException(what + ": " + words(status));
         }

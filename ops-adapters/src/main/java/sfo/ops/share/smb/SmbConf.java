@@ -44,16 +44,17 @@ public final class SmbConf {
 
     private static final Pattern RESERVED = Pattern.compile("(?i)globals?|printers|ipc\\$");
 
-    private static final Pattern LOGON_SETTING = Pattern.compile("(?m)^ +(server min protocol|map to guest) = .*\n");
+    private static final Pattern CONNECTION_SETTING =
+            Pattern.compile("(?m)^ +(server min protocol|map to guest|include) = .*\n");
 
     private SmbConf() {}
 
     /**
-     * Removes the settings that affect only new logons. They need no restart, and a server of an earlier release may
+     * Removes the settings that affect only new connections. They need no restart, and a server of an earlier release may
      * keep its own values until its next change.
      */
-    static String withoutLogonSettings(String config) {
-        return LOGON_SETTING.matcher(config).replaceAll("");
+    static String withoutConnectionSettings(String config) {
+        return CONNECTION_SETTING.matcher(config).replaceAll("");
     }
 
     /**
@@ -91,9 +92,9 @@ public final class SmbConf {
         global.put("smb ports", "445");
         // Windows reaches a guest share by logging on under its own user's name, which the server does not know.
         global.put("map to guest", server.shares().stream().anyMatch(Share::guest) ? "Bad User" : "Never");
-        boolean synced = FlushRules.needLibrary(server.settings(), server.shares());
-        boolean relaxed = server.settings().map(ServerSettings::relaxed).orElse(true);
-        global.put("sync always", relaxed ? "yes" : "no");
+        ServerSettings settings = server.settings().orElse(ServerSettings.DEFAULT.withRelaxed(true));
+        global.put("sync always", settings.relaxed() || settings.unmodified() ? "yes" : "no");
+        global.put("include", folder.resolve(Preload.UNPROVED));
         global.put("strict sync", "yes");
         global.put("kernel oplocks", "no");
         global.put("load printers", "no");
@@ -111,7 +112,7 @@ public final class SmbConf {
         global.put("max log size", "4096");
         server.domain().map(DomainMember::settings).ifPresent(global::putAll);
         global.putAll(serverWide(server.shares()));
-        out.append(synced ? Preload.SYNCED : "");
+        out.append(FlushRules.librariesOf(server.settings(), server.shares()));
         global.forEach((key, value) -> line(out, key, value));
         if (!server.mixed().isEmpty() && InstalledModules.hasDirectoryLeases()) {
             out.append(NO_DIRECTORY_LEASES);
@@ -129,7 +130,9 @@ public final class SmbConf {
                 .toList();
         for (Share share : sorted) {
             share(out, share, path(share, server.mounts()));
-            if (relaxed && Durability.setOn(share).isPresent()) {
+            if (settings.unmodified()
+                    ? Durability.of(share, settings) == Durability.CLIENT
+                    : settings.relaxed() && Durability.setOn(share).isPresent()) {
                 line(out, "sync always", "no");
             }
             if (mixed.contains(share.name())) {

@@ -111,7 +111,8 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         String all = resource.shares().stream().map(Share::name).sorted().collect(Collectors.joining(" "));
         try {
             return facts.get("running").equals("yes")
-                    && SmbConf.withoutLogonSettings(facts.get("config")).equals(SmbConf.withoutLogonSettings(SmbConf.render(resource, folder)))
+                    && SmbConf.withoutConnectionSettings(facts.get("config"))
+                            .equals(SmbConf.withoutConnectionSettings(SmbConf.render(resource, folder)))
                     && facts.get("served").equals(all);
         } catch (HostException wrongResource) {
             return false;
@@ -253,7 +254,7 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         if (synced) {
             libraries.add(Preload.SYNC_CHANGES);
         }
-        command.addAll(Preload.prepare(servers, server, libraries));
+        command.addAll(Preload.prepare(servers, server, config.contains(Preload.UNMODIFIED) ? List.of() : libraries));
         command.addAll(List.of("smbd", "--foreground", "--no-process-group", "--configfile=" + server.file(CONF)));
         command.add(GuestOwner.KEEP_MAPPING);
         servers.start(server, PORT, command, visibleDirectories(resource), call);

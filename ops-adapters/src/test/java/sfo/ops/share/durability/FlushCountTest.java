@@ -1,6 +1,5 @@
 package sfo.ops.share.durability;
 
-import sfo.ops.iscsi.Initiator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
@@ -12,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.iscsi.Initiator;
 import sfo.ops.share.ServerHost;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.ServerSettings;
@@ -91,7 +91,8 @@ class FlushCountTest extends ServedDisk {
         serve("ext4", ServerSettings.DEFAULT);
         sh("head -c 2M /dev/urandom | dd of=vol/luns/vm-1 conv=notrunc,fsync status=none");
         try (Initiator initiator = new Initiator(host, "iqn.2024-07.test:one", IscsiTarget.iqn("g1", "vm"))) {
-            assertThat(flushesOf(() -> assertThat(initiator.unmap(50)).isZero())).isBetween(1L, 2L);
+            assertThat(flushesOf(() -> assertThat(initiator.unmap(50)).isZero()))
+                    .isBetween(1L, 2L);
         }
     }
 

@@ -45,16 +45,19 @@ record NlmClient(ServerHost host) {
 
     /** The same with a handle of an export that does not exist. */
     int reserveWithoutAccess() throws HostException {
-        return host.client.call(() -> {
-            byte[] handle = handleOf("file");
-            handle[2] = handle[3] = 77;
-            return share(handle);
-        }, Sandbox.call());
+        return host.client.call(
+                () -> {
+                    byte[] handle = handleOf("file");
+                    handle[2] = handle[3] = 77;
+                    return share(handle);
+                },
+                Sandbox.call());
     }
 
     private static int share(byte[] handle) throws IOException {
         Rpc.Xdr share = new Rpc.Xdr().text("1").text("client").opaque(handle).text("1@client");
-        ByteBuffer reply = call(port(), PROGRAM, 4, 20, share.number(2).number(1).number(0));
+        ByteBuffer reply =
+                call(port(), PROGRAM, 4, 20, share.number(2).number(1).number(0));
         Rpc.opaque(reply);
         return reply.getInt();
     }
@@ -65,7 +68,13 @@ record NlmClient(ServerHost host) {
     }
 
     private static int port() throws IOException {
-        int port = call(111, 100000, 2, 3, new Rpc.Xdr().number(PROGRAM).number(4).number(6).number(0)).getInt();
+        int port = call(
+                        111,
+                        100000,
+                        2,
+                        3,
+                        new Rpc.Xdr().number(PROGRAM).number(4).number(6).number(0))
+                .getInt();
         assertThat(port).as("the lock manager's port").isPositive();
         return port;
     }

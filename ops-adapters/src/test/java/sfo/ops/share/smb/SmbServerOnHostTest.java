@@ -251,7 +251,8 @@ class SmbServerOnHostTest extends AdapterContract<SmbServer> {
         Share closed = new Share("two", Share.Protocol.SMB, "tank", "two", false, false, List.of(), 2, Map.of());
         adapter("a").apply(host.smbServer(closed), call());
         host.open();
-        String smbd = host.servers("a").server(host.group, "smb").file("pid/smbd.pid").toString();
+        String smbd =
+                host.servers("a").server(host.group, "smb").file("pid/smbd.pid").toString();
         String first = run("cat", smbd);
         assertThat(host.smb("two", "mistyped%secret", "ls")).contains("NT_STATUS_LOGON_FAILURE");
 

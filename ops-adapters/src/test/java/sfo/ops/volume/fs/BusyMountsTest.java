@@ -1,15 +1,14 @@
 package sfo.ops.volume.fs;
 
-import sfo.ops.volume.fs.MountTree.Entry;
-import java.util.Set;
-import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static sfo.ops.Samples.GROUP;
 import static sfo.ops.Samples.claim;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -17,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.Call;
+import sfo.ops.volume.fs.MountTree.Entry;
 import sfo.ops.volume.qemu.MirrorPair;
 import sfo.protocol.model.Volume.FileSystem;
 import sfo.protocol.plan.Facts;
@@ -147,15 +147,29 @@ class BusyMountsTest extends Sandbox {
         Entry volume = mountAt("v");
         Entry heir = mountAt("other");
         Entry endedCopy = new Entry(
-                heir.id(), 0, volume.device(), volume.root(), volume.point(), List.of(), "tmpfs", "none", "rw", Path.of("/proc/0"));
+                heir.id(),
+                0,
+                volume.device(),
+                volume.root(),
+                volume.point(),
+                List.of(),
+                "tmpfs",
+                "none",
+                "rw",
+                Path.of("/proc/0"));
 
         assertThat(new OpenFiles(List.of(heir), Set.of()).areUsedBy(bystander)).isTrue();
-        assertThat(new OpenFiles(List.of(endedCopy), Set.of()).areUsedBy(bystander)).isFalse();
+        assertThat(new OpenFiles(List.of(endedCopy), Set.of()).areUsedBy(bystander))
+                .isFalse();
         assertThat(mountAt("other/below").isChildOf(heir)).isTrue();
         assertThat(mountAt("other/below").isChildOf(endedCopy)).isFalse();
     }
 
     private Entry mountAt(String point) throws Exception {
-        return new MountTree(List.of()).all().filter(mount -> mount.point().equals(dir.resolve(point))).findFirst().orElseThrow();
+        return new MountTree(List.of())
+                .all()
+                .filter(mount -> mount.point().equals(dir.resolve(point)))
+                .findFirst()
+                .orElseThrow();
     }
 }

@@ -1,0 +1,4 @@
+@NullMarked
+package sfo.ops.selftest;
+
+import org.jspecify.annotations.NullMarked;
