@@ -325,7 +325,17 @@ tests:
         values: 1 0
       - series: 'sfo_auto_failover_stopped{appliance="b", group="files"}'
         values: 0 1
+      - series: 'sfo_raid_degraded{appliance="b", group="files", volume="tank"}'
+        values: 0 1
     alert_rule_test:
+      - {alertname: SfoRaidDegraded, eval_time: 0m, exp_alerts: []}
+      - alertname: SfoRaidDegraded
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, appliance: b, group: files, volume: tank}
+            exp_annotations:
+              summary: "The RAID below volume files/tank on b is degraded"
+              description: "On b, run: sfo status files"
       - {alertname: SfoDrillFailed, eval_time: 0m, exp_alerts: []}
       - alertname: SfoDrillFailed
         eval_time: 1m

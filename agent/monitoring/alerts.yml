@@ -143,6 +143,14 @@ groups:
           summary: "Snapshot or copy {{ $labels.service }} of group {{ $labels.group }} is overdue"
           description: "On {{ $labels.appliance }}, run: sfo status {{ $labels.group }}"
 
+      - alert: SfoRaidDegraded
+        expr: sfo_raid_degraded == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The RAID below volume {{ $labels.group }}/{{ $labels.volume }} on {{ $labels.appliance }} is degraded"
+          description: "On {{ $labels.appliance }}, run: sfo status {{ $labels.group }}"
+
       - alert: SfoDrillFailed
         expr: sfo_drill_success == 0
         labels:

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import sfo.agent.rules.backup.BackupRules.Kept;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Views.BackupView;
@@ -24,6 +25,7 @@ import sfo.protocol.model.BackupHeader;
 import sfo.protocol.model.BackupRef;
 import sfo.protocol.model.Inventory;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 import sfo.protocol.peer.BackupMessage;
 
 /**
@@ -44,6 +46,9 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     private Optional<Inventory> inventory = Optional.empty();
     private Optional<BackupRef> atPeers = Optional.empty();
     private String fault = "";
+    private Optional<BackupRef> offered = Optional.empty();
+    /** Since when no peer has had the newest backup, by the monotonic clock. */
+    private OptionalLong undeliveredSince = OptionalLong.empty();
 
     public sealed interface Command {}
 
@@ -61,6 +66,9 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     /** Lists the backups stored here, and the peers' copies of this appliance's backups. */
     public record ListAll(ActorRef<StatusReply<List<BackupView>>> replyTo) implements Command {}
+
+    /** Asks for a warning if no peer has stored this appliance's newest backup in due time. */
+    public record Undelivered(CompletableFuture<List<Reason>> replyTo) implements Command {}
 
     public record Show(String appliance, long sequence, ActorRef<StatusReply<Inventory>> replyTo) implements Command {}
 
@@ -214,6 +222,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
                 .onMessage(Watch.class, this::onWatch)
                 .onMessage(Unwatched.class, this::onUnwatched)
                 .onMessage(TimeToVerify.class, m -> onTimeToVerify())
+                .onMessage(Undelivered.class, this::onUndelivered)
                 .onMessage(ListAll.class, this::onListAll)
                 .onMessage(Show.class, m -> answer(m.replyTo(), v -> v.show(m.appliance(), m.sequence())))
                 .onMessage(Diff.class, m -> answer(m.replyTo(), v -> v.diff(m.appliance(), m.before(), m.after())))
@@ -266,6 +275,8 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
     private Behavior<Command> onMade(Made made) {
         fault = "";
         made.header().ifPresent(header -> {
+            offered = Optional.of(header.ref());
+            trackDelivery();
             links.values().forEach(link -> link.tell(new BackupSender.Want(header)));
             made.replyTo().ifPresent(replyTo -> {
                 ActorRef<BackupRound.Command> round = getContext()
@@ -290,6 +301,7 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
 
     private Behavior<Command> onPeerState(BackupSender.State state) {
         peers.put(state.peer(), state);
+        trackDelivery();
         rounds.forEach(r -> r.tell(new BackupRound.PeerIs(state)));
         if (state.holds().isPresent()) {
             BackupMessage.Copy copy = state.holds().get();
@@ -299,6 +311,28 @@ public final class Backups extends AbstractBehavior<Backups.Command> {
                             vault.ask(v -> v.wasSetBack(ref, copy.sha256())),
                             (setBack, failed) -> failed == null && setBack ? new SetBack(ref) : new Logged(""));
         }
+        return this;
+    }
+
+    private void trackDelivery() {
+        boolean delivered =
+                offered.stream().allMatch(ref -> peers.values().stream().anyMatch(peer -> peer.has(ref)));
+        undeliveredSince =
+                delivered ? OptionalLong.empty() : OptionalLong.of(undeliveredSince.orElse(System.nanoTime()));
+    }
+
+    private Behavior<Command> onUndelivered(Undelivered question) {
+        boolean overdue = undeliveredSince.stream()
+                .anyMatch(since -> System.nanoTime() - since > pace.hello().toNanos());
+        question.replyTo()
+                .complete(
+                        overdue
+                                ? List.of(ReasonCode.BACKUP_NOT_DELIVERED.warns(
+                                        "no peer has stored the newest config backup of " + settings.appliance()
+                                                + "; a failover is refused if its standby has none",
+                                        "to see each peer's answer, on " + settings.appliance()
+                                                + ", run: sfo backup now"))
+                                : List.of());
         return this;
     }
 

@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,7 +23,6 @@ import sfo.agent.rules.definition.SkipRules;
 import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
-import sfo.agent.rules.readiness.AccountRules;
 import sfo.agent.rules.readiness.FenceRules;
 import sfo.agent.rules.readiness.Finding;
 import sfo.agent.rules.readiness.HostRules;
@@ -63,10 +61,8 @@ final class Assessor {
     /** The timeout for inspecting this host. It is long, so that a busy host does not refuse a failover. */
     private static final Duration INSPECT_TIMEOUT = Duration.ofSeconds(15);
 
-    /** The timeout of account lookups. It is short because the directory service may have failed with the peer. */
-    private static final Duration ACCOUNTS_TIMEOUT = Duration.ofSeconds(1);
-
     private final GroupEnvironment around;
+    private final TakeoverChecks checks;
 
     /** When each appliance last answered a probe. */
     private final Map<String, PeerResponse> answers = new ConcurrentHashMap<>();
@@ -78,6 +74,7 @@ final class Assessor {
 
     Assessor(GroupEnvironment around) {
         this.around = around;
+        this.checks = new TakeoverChecks(around);
     }
 
     /**
@@ -110,7 +107,10 @@ final class Assessor {
                 .thenCombine(asked, (newest, now) -> newest)
                 .thenCompose(newest -> around.runner()
                         .blocking(() -> inspect(ask, newest))
-                        .thenCombine(accounts(ask, newest), Inspection::warning))
+                        .thenCombine(
+                                checks.againstActive(
+                                        BackupRules.newer(known, newest.inventory()), ask.from(), newest.inventory()),
+                                Inspection::warning))
                 .thenCombine(lacking, (seen, lacks) -> seen.lacking(lacks))
                 .thenCombine(dossier, (seen, proof) -> {
                     List<Reason> reasons = new ArrayList<>();
@@ -132,8 +132,7 @@ final class Assessor {
                                     death,
                                     seen.flaw(),
                                     seen.nics().stream().map(NicView::device).toList(),
-                                    seen.lacks(),
-                                    seen.startedAtBoot())),
+                                    seen.lacks())),
                             seen.group(),
                             around.self(),
                             seen.nics()));
@@ -190,22 +189,20 @@ final class Assessor {
             Optional<String> flaw,
             Map<String, Mirror.Found> found,
             List<NicView> nics,
-            List<String> startedAtBoot,
             List<String> lacks,
             List<Reason> reasons) {
         Inspection lacking(List<String> what) {
-            return new Inspection(group, flaw, found, nics, startedAtBoot, what, reasons);
+            return new Inspection(group, flaw, found, nics, what, reasons);
         }
 
-        Inspection warning(List<Reason> ofAccounts) {
+        Inspection warning(List<Reason> more) {
             return new Inspection(
                     group,
                     flaw,
                     found,
                     nics,
-                    startedAtBoot,
                     lacks,
-                    Stream.concat(reasons.stream(), ofAccounts.stream()).toList());
+                    Stream.concat(reasons.stream(), more.stream()).toList());
         }
 
         Map<String, MirrorState> mirrors() {
@@ -215,63 +212,20 @@ final class Assessor {
         }
     }
 
-    private CompletionStage<List<Reason>> accounts(
-            MemberEffect.Assess ask, GroupEnvironment.BackupSource.Newest newest) {
-        GroupDefinition group = BackupRules.newer(ask.known(), newest.inventory());
-        String there = newest.inventory()
-                .map(i -> i.files().getOrDefault(AccountRules.FILE, ""))
-                .orElse("");
-        Set<String> named = AccountRules.named(List.of(group));
-        return around.runner()
-                .blocking(() -> named.isEmpty()
-                        ? List.<Reason>of()
-                        : AccountRules.compare(
-                                group,
-                                ask.from(),
-                                there,
-                                around.self(),
-                                around.host().accounts(named, Call.within(ACCOUNTS_TIMEOUT))))
-                .exceptionally(e -> List.of(AccountRules.unknown(String.valueOf(e.getMessage()))));
-    }
-
     private Inspection inspect(MemberEffect.Assess ask, GroupEnvironment.BackupSource.Newest newest)
             throws HostException {
         GroupDefinition known = ask.known();
         GroupDefinition group = BackupRules.newer(known, newest.inventory());
         Map<String, Mirror.Found> found = reach(group, group.volumes());
-        List<String> travels = new ArrayList<>();
-        Map<String, String> pools = new HashMap<>();
-        for (Volume volume : group.volumes()) {
-            travels.add(around.host().mountPoint(group.name(), volume.name()).toString());
-            // Skip a managed DRBD resource, because its configuration file does not exist at boot.
-            volume.kind()
-                    .hostName()
-                    .filter(name -> volume.managedDrbd().isEmpty())
-                    .ifPresent(travels::add);
-            if (volume.hasPool()) {
-                pools.put(
-                        volume.pool(group.name()),
-                        volume.kind().commonDevice().orElse(volume.backing().getOrDefault(around.self(), "")));
-            }
-        }
-        for (FailoverInterface slot : group.interfaces()) {
-            slot.addresses().forEach(a -> travels.add(a.host()));
-        }
         List<NicView> nics = around.host().nics(Call.within(INSPECT_TIMEOUT));
 
         List<Reason> taken = new ArrayList<>(ReadinessRules.addressesTaken(group, nics));
         taken.addAll(HostRules.nics(group, around.self(), nics));
-        around.host()
-                .taken(served(ask, group), Call.within(INSPECT_TIMEOUT))
-                .forEach(it -> taken.add(ReadinessRules.taken(it.what(), it.mend())));
-        taken.addAll(around.host().probeUnits(served(ask, group), Call.within(INSPECT_TIMEOUT)));
-        for (Volume volume : group.volumes()) {
-            taken.addAll(around.host().mirror().findings(group.name(), volume, Call.within(INSPECT_TIMEOUT)));
-        }
+        taken.addAll(checks.onHost(group, served(ask, group), Call.within(INSPECT_TIMEOUT)));
         Optional<String> flaw = newest.inventory().isPresent() || (ask.justHandedOver() && newest.lacksGroup())
                 ? Optional.empty()
                 : Optional.of(newest.flaw());
-        return new Inspection(group, flaw, found, nics, around.host().startedAtBoot(travels, pools), List.of(), taken);
+        return new Inspection(group, flaw, found, nics, List.of(), taken);
     }
 
     /** Inspects each volume's storage, and returns the results by volume name. */

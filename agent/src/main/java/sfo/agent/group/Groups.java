@@ -18,7 +18,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -97,14 +96,14 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     public record ToServices(Services.Command command) {}
 
     /** The users and groups that shares refer to, in the format of {@link AccountRules#text}. */
-    private record Accounts(String text) {}
+    private record Described(Map<String, String> files) {}
 
     /** A member's state after a change. */
     private record Changed(String group, GroupState state) {}
 
     private final Map<String, GroupState> states = new HashMap<>();
     private final Map<String, Holding> holdings = new HashMap<>();
-    private String accounts = "";
+    private Map<String, String> description = Map.of();
     private final GroupEnvironment around;
     private final ActorContext<Object> context;
     private final ActorRef<Object> self;
@@ -214,7 +213,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 .onCommand(ToServices.class, (known, c) -> Effect().none().thenRun(s -> services.tell(c.command())))
                 .onCommand(Holding.class, (known, c) -> Effect().none().thenRun(s -> holding(s, c)))
                 .onCommand(Changed.class, (known, c) -> Effect().none().thenRun(s -> updateHost(s, c)))
-                .onCommand(Accounts.class, (known, c) -> Effect().none().thenRun(s -> accountsFound(s, c)))
+                .onCommand(Described.class, (known, c) -> Effect().none().thenRun(s -> described(s, c)))
                 .onCommand(
                         Names.class,
                         (known, c) -> Effect().none().thenRun(s -> c.reply().accept(s.groups())))
@@ -242,7 +241,7 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     private void holding(Known known, Holding c) {
         if (!c.equals(holdings.put(c.group(), c))) {
             backUp(known);
-            lookUpAccounts();
+            describeHost();
         }
         services.tell(new Services.Serving(c.group(), c.definition()));
         // Fetch the group's state even on a standby, which owns no resources. A standby still needs the group's
@@ -253,7 +252,12 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
     }
 
     private void updateHost(Known known, Changed changed) {
-        states.put(changed.group(), changed.state());
+        GroupState before = states.put(changed.group(), changed.state());
+        if (!changed.state().destroyed()
+                && (before == null
+                        || !before.definition().equals(changed.state().definition()))) {
+            changed.state().definition().ifPresent(this::startProbes);
+        }
         drills.tell(new DrillTimer.Changed(changed.group(), changed.state(), member(changed.group())));
         GatedAddresses.of(around.self(), known.groups(), states)
                 .map(all -> all.stream().map(Cidr::address).collect(Collectors.toSet()))
@@ -266,24 +270,29 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                         .toList())));
     }
 
-    private void backUp(Known known) {
-        Map<String, String> files = accounts.isEmpty() ? Map.of() : Map.of(AccountRules.FILE, accounts);
-        BackupRules.inventory(around.self(), known.groups(), holdings, files).ifPresent(around.backups()::changed);
+    /** Starts the self-tests that a new definition needs. The status reports their results, and any error. */
+    private void startProbes(GroupDefinition group) {
+        boolean served = Optional.ofNullable(holdings.get(group.name()))
+                .flatMap(Holding::definition)
+                .isPresent();
+        var unused = around.runner()
+                .blocking(() -> around.host().probeFoundations(group, served, Call.within(Duration.ZERO)));
     }
 
-    /** Looks up the accounts in the background, so that a slow directory service cannot delay a backup. */
-    private void lookUpAccounts() {
-        Set<String> named = AccountRules.named(
-                holdings.values().stream().flatMap(h -> h.definition().stream()).toList());
-        if (named.isEmpty()) {
-            self.tell(new Accounts(""));
-            return;
-        }
+    private void backUp(Known known) {
+        BackupRules.inventory(around.self(), known.groups(), holdings, description)
+                .ifPresent(around.backups()::changed);
+    }
+
+    /** Runs in the background, so that a slow directory service cannot delay a backup. */
+    private void describeHost() {
+        List<GroupDefinition> served =
+                holdings.values().stream().flatMap(h -> h.definition().stream()).toList();
         around.runner()
-                .blocking(() -> AccountRules.text(around.host().accounts(named, Call.within(INSPECT_TIMEOUT))))
-                .whenComplete((text, error) -> {
+                .blocking(() -> new TakeoverChecks(around).description(served, Call.within(INSPECT_TIMEOUT)))
+                .whenComplete((files, error) -> {
                     if (error == null) {
-                        self.tell(new Accounts(text));
+                        self.tell(new Described(files));
                     } else {
                         context.getSystem()
                                 .log()
@@ -292,9 +301,9 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                 });
     }
 
-    private void accountsFound(Known known, Accounts found) {
-        if (!found.text().equals(accounts)) {
-            accounts = found.text();
+    private void described(Known known, Described found) {
+        if (!found.files().equals(description)) {
+            description = found.files();
             backUp(known);
         }
     }
@@ -348,7 +357,11 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
                                         .toList(),
                                 Optional.ofNullable(holdings.get(asked.name()))
                                         .flatMap(Holding::definition)
-                                        .isPresent()))
+                                        .isPresent(),
+                                Optional.ofNullable(states.get(asked.name()))
+                                        .filter(state -> !state.destroyed()
+                                                && !state.claim().isNone())
+                                        .map(state -> state.claim().appliance())))
                 .orElseGet(() -> CompletableFuture.completedFuture(List.of()));
         CompletionStage<List<StorageView>> storage =
                 around.runner().blocking(() -> around.host().storage(kind -> withStorage, Call.within(STORAGE_SCAN)));

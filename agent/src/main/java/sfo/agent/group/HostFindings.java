@@ -43,20 +43,32 @@ final class HostFindings {
         this.around = around;
     }
 
-    /** @param served whether this appliance is the active one */
-    CompletionStage<List<Reason>> of(GroupDefinition group, List<GroupDefinition> known, boolean served) {
+    /**
+     * @param served whether this appliance is the active one
+     * @param owner the appliance with the group's claim; empty if this one knows of none
+     */
+    CompletionStage<List<Reason>> of(
+            GroupDefinition group, List<GroupDefinition> known, boolean served, Optional<String> owner) {
         Call call = Call.within(LIMIT);
-        return Stream.<Callable<List<Reason>>>of(
+        Optional<String> from = owner.filter(active ->
+                !served && !active.equals(around.self()) && group.members().contains(around.self()));
+        TakeoverChecks takeover = new TakeoverChecks(around);
+        Stream<CompletionStage<List<Reason>>> comparison = from.stream()
+                .map(active -> around.backups()
+                        .newestGood(active, group.name())
+                        .thenCompose(newest -> takeover.againstActive(group, active, newest.inventory())));
+        Stream<CompletionStage<List<Reason>>> probes = Stream.<Callable<List<Reason>>>of(
                         this::certificates,
                         () -> around.host().probeNetwork(group, call),
                         () -> around.host().probeNics(group, call),
                         () -> HostRules.mixedKinds(group, known, around.self()),
-                        () -> volumes(group, call),
+                        () -> from.isPresent() ? takeover.onHost(group, group, call) : volumes(group, call),
                         () -> around.host().probeDisks(group, served),
                         () -> users(group, call),
                         () -> UpdateFindings.ofAgent(around.self()),
                         () -> around.host().probeUpdates(group),
-                        () -> around.host().probeUnits(group, call),
+                        () -> from.isPresent() ? List.of() : around.host().probeUnits(group, call),
+                        () -> around.host().probeFoundations(group, served, call.atMost(LIMIT.dividedBy(2))),
                         () -> served || !group.members().contains(around.self())
                                 ? List.of()
                                 : StartPreflight.ofReceiver(around.host(), group, around.self(), call),
@@ -69,9 +81,9 @@ final class HostFindings {
                         () -> around.host().probeShares(group, served, call),
                         () -> served ? around.host().probeServers(group, call) : List.of(),
                         () -> served ? around.host().unusable(group, call) : List.of())
-                .map(probe -> around.runner()
-                        .blocking(probe)
-                        .toCompletableFuture()
+                .map(around.runner()::blocking);
+        return Stream.concat(probes, comparison)
+                .map(probe -> probe.toCompletableFuture()
                         .completeOnTimeout(incomplete("a probe timed out"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                         .exceptionally(e -> incomplete(Failures.why(e))))
                 .reduce(

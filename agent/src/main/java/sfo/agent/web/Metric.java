@@ -34,6 +34,8 @@ enum Metric {
     RESYNC_DONE_BYTES("The data that the current resync phase has processed", "group", "volume", "phase"),
     RESYNC_SIZE_BYTES("The data that the current resync phase must process", "group", "volume", "phase"),
     RESYNC_RATE_BYTES_PER_SECOND("The recent rate of the current resync phase", "group", "volume", "phase"),
+    RAID_DEGRADED(
+            "1 if an array or a pool below this appliance's copy of the volume has lost a disk", "group", "volume"),
     VOLUME_USED_BYTES("The used space of the mounted volume", "group", "volume"),
     VOLUME_SIZE_BYTES("The used space plus the space that clients can still use", "group", "volume"),
     BACKUP_VALID("1 if the newest config backup is valid", "source", "stored_on"),

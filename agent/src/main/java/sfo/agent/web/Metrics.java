@@ -92,7 +92,18 @@ final class Metrics {
         if (group.state() != Views.GroupState.WITNESS && !role(group).equals("spare")) {
             for (MirrorState mirror : group.mirrors()) {
                 group.definition().volume(mirror.volume()).ifPresent(volume -> replica(name, volume, mirror));
+                raid(group, mirror.volume());
             }
+        }
+    }
+
+    private void raid(Views.GroupView group, String volume) {
+        List<Reason> found = group.reasons().stream()
+                .filter(reason -> reason.resource().equals("volume:" + volume))
+                .toList();
+        boolean degraded = ReasonCode.RAID_DEGRADED.isIn(found);
+        if (degraded || !ReasonCode.VOLUME_UNCHECKED.isIn(found)) {
+            samples.flag(Metric.RAID_DEGRADED, degraded, group.definition().name(), volume);
         }
     }
 

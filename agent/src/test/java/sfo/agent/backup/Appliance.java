@@ -8,10 +8,13 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import sfo.config.load.Settings;
 import sfo.protocol.model.Inventory;
+import sfo.protocol.model.Reason;
 
 /**
  * An actor system with only {@link Backups}. It joins no cluster, because sending backups does not require cluster
@@ -58,6 +61,12 @@ final class Appliance implements AutoCloseable {
 
     void has(Inventory inventory) {
         backups.tell(new Backups.InventoryChanged(inventory));
+    }
+
+    List<String> deliveryWarnings() {
+        CompletableFuture<List<Reason>> answer = new CompletableFuture<>();
+        backups.tell(new Backups.Undelivered(answer));
+        return answer.join().stream().map(Reason::code).toList();
     }
 
     <T> T ask(Function<ActorRef<StatusReply<T>>, Backups.Command> command) throws Exception {

@@ -159,13 +159,15 @@ class BackupsTest {
                         "a", dir.resolve("a"), pki.of("a"), portOfA, List.of(peer("b", wireToB.port()), toC), RARELY),
                 portOfA,
                 Appliance.PACE));
-        startB();
         a().has(inventory(1));
+        await().atMost(SOON).until(() -> a().deliveryWarnings().equals(List.of("BACKUP-NOT-DELIVERED")));
+        startB();
         await().atMost(SOON).until(() -> newestAtB() == 1);
         Backups.Sent sent = a().ask(Backups.BackupNow::new);
         assertThat(sent.outcomes())
                 .extracting(o -> o.peer() + " " + o.fate())
                 .containsExactlyInAnyOrder("b STORED", "c UNREACHABLE");
+        assertThat(a().deliveryWarnings()).isEmpty();
 
         c = Optional.of(new Appliance(
                 Samples.settings("c", dir.resolve("c"), pki.of("c"), portOfC, List.of(peer("a", portOfA)), RARELY),

@@ -186,8 +186,7 @@ enum Mutation {
                     in.lastSign().or(in::death),
                     in.backup(),
                     in.devices(),
-                    in.lacks(),
-                    in.startedAtBoot()));
+                    in.lacks()));
         }
     }),
     /** Treats a cleanly stopped replica as up to date, even if another appliance has served since. */

@@ -162,7 +162,6 @@ final class SimulatedAssessor {
                                 .map(Nic::device)
                                 .toList()
                         : List.of("eth0", "eth1"),
-                List.of(),
                 List.of()));
     }
 }

@@ -54,6 +54,48 @@ class PreflightIT extends Scenario {
         assertThat(StockClients.of(cluster).smbRead("s", "letter")).isEqualTo(LETTER);
     }
 
+    @Test
+    void everyOperationReportsTheSameFindingsOfTheStandby() {
+        serve(localServers());
+        String addUser =
+                "cp /etc/passwd /run/passwd; echo scanner:x:%d:65534::/:/bin/false >>/run/passwd; mount --bind /run/passwd /etc/passwd";
+        a.sh(addUser.formatted(1501));
+        a.sfo.must(
+                "share create demo scans --smb --guest --path scans --create-directories --option",
+                "force user=scanner");
+        b.sfo.awaitCheck(check -> check.blockers().contains("ACCOUNT-MISSING"));
+        assertThat(a.sfo.check().blockers()).containsExactly("ACCOUNT-MISSING");
+        List.of("move demo --dry-run", "move demo", "maintenance on a")
+                .forEach(command -> a.sfo.refused("ACCOUNT-MISSING", command));
+
+        b.sh(addUser.formatted(1502));
+        b.sh("echo '/dev/none " + TANK + " ext4 defaults 0 0' >/run/fstab; mount --bind /run/fstab /etc/fstab");
+        a.sfo.refused("STARTED-AT-BOOT", "move demo");
+        b.sh("umount /etc/fstab");
+
+        // The standby gets a version of NFS-Ganesha with another record format.
+        b.sh(
+                "printf '#!/bin/sh\\necho NFS-Ganesha Release = V9.14\\n' >/run/new; chmod +x /run/new; mount --bind /run/new $(which ganesha.nfsd)");
+        b.sfo.awaitCheck(check -> check.codes().containsAll(List.of("ACCOUNT-DIFFERS", "NFS-RECORDS-DIFFER")));
+        assertThat(a.sfo.must("move demo --dry-run").codes()).contains("ACCOUNT-DIFFERS", "NFS-RECORDS-DIFFER");
+        b.sh("umount $(which ganesha.nfsd)");
+        assertThat(a.sfo.must("move demo").codes()).contains("ACCOUNT-DIFFERS");
+    }
+
+    @Test
+    void theServersNeedNoNameServer() {
+        serve(localServers());
+        // Queries from the failover address get no answer, and the host's name is not in /etc/hosts.
+        lan().sh("nft 'table inet dns { chain in { type filter hook input priority 0; th dport 53 drop; }; }'");
+        b.sh("""
+                echo 127.0.0.1 localhost >/run/hosts; mount --bind /run/hosts /etc/hosts
+                printf 'nameserver 10.77.0.254\\noptions timeout:30\\n' >/run/resolv; mount --bind /run/resolv /etc/resolv.conf
+                """);
+        a.sfo.must("move demo");
+        client().sh("smbclient -N //" + ADDRESS + "/s -c ls");
+        assertThat(b.sfo.status().codes()).isEmpty();
+    }
+
     private void assertFailsAndKeepsServing(String command) {
         assertThat(b.sfo.attempt(command).exit()).as(command).isIn(3, 4);
         assertThat(StockClients.of(cluster).smbRead("s", "letter")).isEqualTo(LETTER);

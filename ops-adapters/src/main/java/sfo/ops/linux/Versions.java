@@ -3,6 +3,9 @@ package sfo.ops.linux;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
@@ -20,6 +23,10 @@ final class Versions {
     private static final Pattern NUMBER = Pattern.compile("\\d+(\\.\\d+)+");
     private static final List<String> IP = List.of("ip", "-V");
     private static final List<String> TGT = List.of("tgtd", "--version");
+    private static final List<String> GANESHA = List.of("ganesha.nfsd", "-v");
+    /** The versions, by the program's modification time. */
+    private static final Map<Long, String> GANESHA_BUILDS = new ConcurrentHashMap<>();
+
     private static final List<String> KERNEL = List.of("uname", "-r");
     /** The version command of each plugin. DRBD reports the kernel module's version while that is loaded. */
     private static final Map<String, List<String>> VERSION_COMMANDS = Map.ofEntries(
@@ -43,7 +50,7 @@ final class Versions {
             Map.entry("IsolationLease", List.of("nft", "--version")),
             Map.entry("SmbServer", List.of("smbd", "--version")),
             Map.entry(Domain.PLUGIN, List.of("winbindd", "--version")),
-            Map.entry("NfsServer", List.of("ganesha.nfsd", "-v")),
+            Map.entry("NfsServer", GANESHA),
             Map.entry("IscsiServer", TGT),
             Map.entry(KernelServer.NFS.plugin(), KERNEL),
             Map.entry(KernelServer.ISCSI.plugin(), KERNEL),
@@ -58,6 +65,23 @@ final class Versions {
         if (asked.isEmpty() || Exec.find(asked.get(0)).isEmpty()) {
             return "";
         }
+        if (!asked.equals(GANESHA)) {
+            return ask(asked, exec);
+        }
+        // A failover needs this version, and should not wait for a process.
+        long build = Exec.find(asked.get(0))
+                .map(file -> file.toFile().lastModified())
+                .orElse(0L);
+        return Objects.requireNonNullElse(
+                GANESHA_BUILDS.computeIfAbsent(
+                        build,
+                        any -> Optional.of(ask(asked, exec))
+                                .filter(it -> !it.isEmpty())
+                                .orElse(null)),
+                "");
+    }
+
+    private static String ask(List<String> asked, Exec exec) {
         try {
             Exec.Output said = exec.run(Call.within(LIMIT), asked, "");
             // Some programs print their version on standard error.

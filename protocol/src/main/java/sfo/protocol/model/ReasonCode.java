@@ -518,6 +518,11 @@ public enum ReasonCode {
             "SMB clients have files open, which they must reopen after a move or an undo. `sfo check` does not report this",
             "Ask the users to save and close their files first",
             Weight.WARNS),
+    NFS_RECORDS_DIFFER(
+            Area.HOST,
+            "Two members have versions of NFS-Ganesha that cannot read each other's client records, so a move or a failover loses NFSv4 locks",
+            "Install the same version on both, and stop the programs that hold locks before the next move",
+            Weight.WARNS),
     NFS_ACL_IGNORED(
             Area.HOST,
             "An NFS export contains a POSIX ACL that the installed NFS-Ganesha cannot enforce",
@@ -706,6 +711,11 @@ public enum ReasonCode {
             "No backup was received, or none is valid",
             "Run `sfo backup now` on its source",
             Weight.BLOCKS),
+    BACKUP_NOT_DELIVERED(
+            Area.BACKUPS,
+            "No peer has stored the active appliance's newest backup, although a member responds",
+            "Run `sfo backup now`, which shows each peer's answer",
+            Weight.WARNS),
     BACKUP_OLD(
             Area.BACKUPS,
             "The newest backup is older than three `backups.every` intervals",

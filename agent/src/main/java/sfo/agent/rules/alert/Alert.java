@@ -28,6 +28,7 @@ public record Alert(Kind kind, String subject, Severity severity, String summary
          * an alert is raised.
          */
         SERVICE_OVERDUE(40),
+        RAID_DEGRADED(0),
         DRILL_FAILED(0),
         AUTO_FAILOVER_STOPPED(0),
         CERTIFICATE_EXPIRING(0),

@@ -86,6 +86,22 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                                 "automatic failover of group %s has stopped",
                                 "sfo status")
                         .ifPresent(alerts::add);
+                found(
+                                group,
+                                ReasonCode.RAID_DEGRADED,
+                                Kind.RAID_DEGRADED,
+                                Severity.WARNING,
+                                "the RAID below a volume of group %s is degraded",
+                                "sfo status")
+                        .ifPresent(alerts::add);
+                found(
+                                group,
+                                ReasonCode.BACKUP_NOT_DELIVERED,
+                                Kind.BACKUP_STALE,
+                                Severity.WARNING,
+                                "no peer has the newest config backup with group %s",
+                                "sfo status")
+                        .ifPresent(alerts::add);
                 if (isStandby(seen, group)
                         && !group.definition().isSpare(seen.status().appliance())) {
                     notReady(seen, group).ifPresent(alerts::add);

@@ -24,7 +24,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
 
-/** Turns the members' surveys into the findings of {@code sfo check} and of an undo's dry run. */
+/** Turns the members' surveys into the findings of {@code sfo check}, a move, an undo and the dry runs. */
 public final class SurveyRules {
     private SurveyRules() {}
 
@@ -51,7 +51,7 @@ public final class SurveyRules {
             }
             boolean takesOver = active != own;
             if (takesOver) {
-                ofSuccessor(group, survey)
+                ofSuccessor(group, survey, own)
                         .forEach(reason ->
                                 reasons.add(own ? reason : SpareRules.weighed(group, survey.appliance(), reason)));
             } else {
@@ -92,19 +92,36 @@ public final class SurveyRules {
         return List.copyOf(reasons);
     }
 
-    /** The problems that would prevent the surveyed appliance from receiving the group in an undo or a move. */
-    public static List<Reason> forUndo(GroupDefinition group, SurveyView home) {
-        List<Reason> taken = ReadinessRules.addressesTaken(group, home.nics()).stream()
-                .map(reason -> reason.withRemedy("on " + home.appliance() + ", " + reason.mend()))
-                .toList();
-        return Stream.of(Prerequisites.toFailOver(group, home, ""), ofSuccessor(group, home), taken)
+    /**
+     * The findings on the appliance that is to receive the group in an undo or a move. Those that block prevent it. A
+     * handover loses no write and restarts the group's processes, so findings about either do not apply.
+     */
+    public static List<Reason> forHandover(GroupDefinition group, SurveyView receiver) {
+        return Stream.of(Prerequisites.toFailOver(group, receiver, ""), ofSuccessor(group, receiver, false))
                 .flatMap(List::stream)
-                .filter(reason -> reason.weight() == Weight.BLOCKS)
+                .filter(reason -> reason.weight() != Weight.LOSSY && !ReasonCode.CODE_REPLACED.isOf(reason))
                 .toList();
     }
 
-    private static List<Reason> ofSuccessor(GroupDefinition group, SurveyView survey) {
-        return Stream.concat(ofNics(group, survey).stream(), survey.findings().stream())
+    /**
+     * The further findings for the dry run of a failover. The failover itself does not wait for their probes, so they
+     * only warn.
+     */
+    public static List<Reason> forFailover(GroupDefinition group, SurveyView own, List<Reason> assessed) {
+        return ofSuccessor(group, own, true).stream()
+                .filter(reason ->
+                        assessed.stream().noneMatch(known -> known.text().equals(reason.text())))
+                .map(reason -> reason.withWeight(Weight.WARNS))
+                .toList();
+    }
+
+    /** @param own whether the operator is on the surveyed appliance */
+    private static List<Reason> ofSuccessor(GroupDefinition group, SurveyView survey, boolean own) {
+        List<Reason> taken = ReadinessRules.addressesTaken(group, survey.nics()).stream()
+                .map(reason -> own ? reason : reason.withRemedy("on " + survey.appliance() + ", " + reason.mend()))
+                .toList();
+        return Stream.of(ofNics(group, survey), survey.findings(), taken)
+                .flatMap(List::stream)
                 .toList();
     }
 

@@ -2,6 +2,7 @@ package sfo.agent.rules.readiness;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -16,7 +17,26 @@ import sfo.protocol.model.Volume;
  * {@code btrfs receive} assigns anew, so the kernel's server is affected too.
  */
 public final class NfsHandleRules {
+    /** The file in a config backup that has the version of the appliance's NFS-Ganesha. */
+    public static final String VERSION_FILE = "nfs-ganesha-version";
+
     private NfsHandleRules() {}
+
+    /** Warns if the server on {@code self} cannot read the client records of {@code from}. An empty version is unknown. */
+    public static Optional<Reason> records(String from, String theirs, String self, String ours) {
+        return theirs.isEmpty() || ours.isEmpty() || recordFormat(theirs).equals(recordFormat(ours))
+                ? Optional.empty()
+                : Optional.of(ReasonCode.NFS_RECORDS_DIFFER.warns(
+                        "NFS-Ganesha " + ours + " on " + self + " cannot read the client records of version " + theirs
+                                + " on " + from + ", so NFSv4 clients lose their locks when " + self + " takes over",
+                        "install the same version on both; before the next move, stop the programs that hold locks"));
+    }
+
+    /** Versions 4 to 6 share one format, and 9 to 15 another. Other versions are known to read only their own. */
+    private static String recordFormat(String version) {
+        String major = version.split("\\.", 2)[0];
+        return major.matches("[456]") ? "4" : major.matches("9|1[0-5]") ? "9" : major;
+    }
 
     /** One warning for each snapshot-replicated volume that has NFS exports. */
     public static List<Reason> warnings(GroupDefinition group) {

@@ -36,7 +36,6 @@ public final class ReadinessRules {
      * @param backup the problem with its newest config backup; empty if that is valid
      * @param devices this appliance's NICs
      * @param lacks the group's missing prerequisites on this appliance
-     * @param startedAtBoot the lines of the host's configuration that start the same resources
      */
     public record Input(
             GroupDefinition group,
@@ -48,8 +47,7 @@ public final class ReadinessRules {
             Optional<Instant> death,
             Optional<String> backup,
             List<String> devices,
-            List<String> lacks,
-            List<String> startedAtBoot) {}
+            List<String> lacks) {}
 
     public static List<Reason> assess(Input in) {
         List<Reason> reasons = new ArrayList<>();
@@ -67,12 +65,14 @@ public final class ReadinessRules {
         inconsistentReplicas(in, reasons).ifPresent(reasons::add);
         reasons.addAll(missingNics(in.group(), in.self(), in.devices()));
         Prerequisites.reason(in.self(), in.lacks(), Weight.BLOCKS).ifPresent(reasons::add);
-        for (String line : in.startedAtBoot()) {
-            reasons.add(ReasonCode.STARTED_AT_BOOT.blocks(
-                    "this host is configured to start a resource of the group at boot: " + line,
-                    "remove or disable that line"));
-        }
         return reasons;
+    }
+
+    /** @param line the line of the host's configuration that starts one of the group's resources */
+    public static Reason startedAtBoot(String appliance, String line) {
+        return ReasonCode.STARTED_AT_BOOT.blocks(
+                appliance + " is configured to start a resource of the group at boot: " + line,
+                "on " + appliance + ", remove or disable that line");
     }
 
     public static List<Reason> missingNics(GroupDefinition group, String appliance, List<String> devices) {

@@ -156,6 +156,16 @@ class AlertRulesTest {
     }
 
     @Test
+    void theActiveApplianceReportsAnUndeliveredBackupAndEveryMemberItsDegradedRaid() {
+        reasons = reason("RAID-DEGRADED", Reason.Weight.WARNS);
+        assertThat(only(Kind.RAID_DEGRADED).subject()).isEqualTo("files");
+        self = "a";
+        assertThat(only(Kind.RAID_DEGRADED).severity()).isEqualTo(Alert.Severity.WARNING);
+        reasons = reason("BACKUP-NOT-DELIVERED", Reason.Weight.WARNS);
+        assertThat(only(Kind.BACKUP_STALE).subject()).isEqualTo("files");
+    }
+
+    @Test
     void aVolumeIsNearlyFullAtTheThreshold() {
         usedPercent = 90;
         assertThat(only(Kind.VOLUME_FULL).summary()).isEqualTo("volume files/tank is 90% full");

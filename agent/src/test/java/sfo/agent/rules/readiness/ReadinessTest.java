@@ -7,6 +7,7 @@ import static sfo.agent.rules.Sample.mirror;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -171,7 +172,6 @@ class ReadinessTest {
                 death,
                 Optional.empty(),
                 List.of(),
-                List.of(),
                 List.of()));
     }
 
@@ -210,7 +210,7 @@ class ReadinessTest {
 
     @Test
     void noFlagDismissesAHardBlocker() {
-        List<Reason> broken = ReadinessRules.assess(new ReadinessRules.Input(
+        List<Reason> broken = new ArrayList<>(ReadinessRules.assess(new ReadinessRules.Input(
                 Sample.group(),
                 "b",
                 "a",
@@ -220,8 +220,8 @@ class ReadinessTest {
                 Optional.of(NOON),
                 Optional.of("its checksum is wrong"),
                 List.of("eth7"),
-                List.of("samba is not installed"),
-                List.of("/etc/fstab:3: tank")));
+                List.of("samba is not installed"))));
+        broken.add(ReadinessRules.startedAtBoot("b", "/etc/fstab:3: tank"));
         assertThat(broken)
                 .extracting(Reason::code)
                 .containsExactly("NO-BACKUP", "MIRROR-MISSING", "NIC-MISSING", "ADAPTER-LACKS", "STARTED-AT-BOOT");
@@ -267,7 +267,6 @@ class ReadinessTest {
                 Optional.of(death),
                 Optional.of(death),
                 Optional.empty(),
-                List.of(),
                 List.of(),
                 List.of()));
     }
@@ -474,7 +473,6 @@ class ReadinessTest {
                 death,
                 Optional.empty(),
                 List.of("eth0"),
-                List.of(),
                 List.of()));
     }
 

@@ -40,7 +40,7 @@ class ReasonsTest {
             Optional<String> backup,
             List<String> devices) {
         return ReadinessRules.assess(new ReadinessRules.Input(
-                GROUP, "b", "a", mirrors, said, lastSign, Optional.empty(), backup, devices, List.of(), List.of()));
+                GROUP, "b", "a", mirrors, said, lastSign, Optional.empty(), backup, devices, List.of()));
     }
 
     private static Map<String, MirrorState> tank(Sync sync, Optional<Instant> since) {
@@ -81,8 +81,7 @@ class ReasonsTest {
                         AT_NOON,
                         Optional.empty(),
                         List.of("eth0"),
-                        List.of("smbd"),
-                        List.of("/etc/fstab:3: tank"))))
+                        List.of("smbd"))))
                 .satisfiesExactly(
                         Says.reason(
                                 "NIC-MISSING",
@@ -92,8 +91,9 @@ class ReasonsTest {
                                 "of c",
                                 "eth0",
                                 "sfo group set files --nic c="),
-                        Says.reason("ADAPTER-LACKS", Weight.BLOCKS, "smbd", "on c, run: sfo plugin list"),
-                        Says.reason("STARTED-AT-BOOT", Weight.BLOCKS, "/etc/fstab:3: tank"));
+                        Says.reason("ADAPTER-LACKS", Weight.BLOCKS, "smbd", "on c, run: sfo plugin list"));
+        assertThat(ReadinessRules.startedAtBoot("c", "/etc/fstab:3: tank"))
+                .satisfies(Says.reason("STARTED-AT-BOOT", Weight.BLOCKS, "/etc/fstab:3: tank"));
     }
 
     @Test
@@ -164,7 +164,6 @@ class ReasonsTest {
                             AT_NOON,
                             Optional.empty(),
                             List.of("eth0"),
-                            List.of(),
                             List.of())))
                     .isEmpty();
         }

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import sfo.agent.backup.Backups;
 import sfo.agent.group.Failures;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.rules.definition.SkipRules;
@@ -71,6 +72,48 @@ public final class HealthChecks {
                         .toList());
     }
 
+    /** Finds what weakens the group's guarantees on this appliance. Does not wait for a check that is in progress. */
+    public CompletableFuture<List<Reason>> foundations(GroupViews.Known known) {
+        GroupDefinition group = known.state().definition().orElseThrow();
+        boolean served = known.standing() == Standing.HOLDS;
+        return part.runner()
+                .blocking(() -> part.host().probeFoundations(group, served, Call.within(Duration.ZERO)))
+                .toCompletableFuture()
+                .exceptionally(e -> incomplete(Failures.why(e)))
+                .completeOnTimeout(
+                        incomplete("timed out checking the servers' builds"), LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .thenCombine(
+                        undelivered(known),
+                        (found, backup) ->
+                                Stream.concat(found.stream(), backup.stream()).toList());
+    }
+
+    /** Warns on the active appliance if its backups do not arrive. A member that is down is reported otherwise. */
+    private CompletableFuture<List<Reason>> undelivered(GroupViews.Known known) {
+        boolean applies = known.standing() == Standing.HOLDS
+                && known.state().definition().orElseThrow().members().stream()
+                        .anyMatch(member ->
+                                !member.equals(access.self()) && known.heard().contains(member));
+        if (!applies) {
+            return completedFuture(List.of());
+        }
+        CompletableFuture<List<Reason>> answer = new CompletableFuture<>();
+        part.backups().tell(new Backups.Undelivered(answer));
+        return answer.completeOnTimeout(
+                incomplete("timed out checking the config backups"), LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** Adds the findings of this appliance's survey to the answer of a failover's dry run. */
+    public CompletionStage<Answer> withOwnFindings(String name, Answer answer) {
+        return access.snapshot(name).thenCompose(known -> {
+            GroupDefinition group = known.state().definition().orElseThrow();
+            return access.survey(List.of(access.self()), false, Optional.of(group))
+                    .thenApply(surveys -> answer.besides(surveys.stream()
+                            .flatMap(own -> SurveyRules.forFailover(group, own, answer.reasons()).stream())
+                            .toList()));
+        });
+    }
+
     private List<Reason> incomplete(String why) {
         return List.of(HostRules.incomplete(access.self(), why));
     }
@@ -114,18 +157,22 @@ public final class HealthChecks {
             List<String> asked = group.members().stream()
                     .filter(member -> member.equals(self) || known.heard().contains(member))
                     .toList();
-            return access.survey(asked, false, Optional.of(group)).thenApply(surveys -> {
-                List<Reason> reasons = SurveyRules.forCheck(known, self, check.reasons(), asked, surveys);
-                List<String> surveyed =
-                        surveys.stream().map(Views.SurveyView::appliance).toList();
-                return CheckVerdict.of(
-                        check.group(),
-                        self,
-                        known.standing() == Standing.HOLDS,
-                        reasons,
-                        check.dossier(),
-                        PassedChecks.of(known, self, surveyed, access.fenceable(), reasons));
-            });
+            return access.survey(asked, false, Optional.of(group))
+                    .thenCombine(undelivered(known), (surveys, backup) -> {
+                        List<Reason> local = Stream.concat(check.reasons().stream(), backup.stream())
+                                .toList();
+                        List<Reason> reasons = SurveyRules.forCheck(known, self, local, asked, surveys);
+                        List<String> surveyed = surveys.stream()
+                                .map(Views.SurveyView::appliance)
+                                .toList();
+                        return CheckVerdict.of(
+                                check.group(),
+                                self,
+                                known.standing() == Standing.HOLDS,
+                                reasons,
+                                check.dossier(),
+                                PassedChecks.of(known, self, surveyed, access.fenceable(), reasons));
+                    });
         });
     }
 
@@ -155,7 +202,7 @@ public final class HealthChecks {
                         (surveys, members) -> surveys.isEmpty()
                                 ? UndoRules.mayReturn(group.home(), Optional.empty(), group.name())
                                 : Stream.concat(
-                                                SurveyRules.forUndo(group, surveys.get(0)).stream(),
+                                                SurveyRules.forHandover(group, surveys.get(0)).stream(),
                                                 UndoRules.stillJoining(group.home(), members).stream())
                                         .toList());
     }

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.group.Services;
@@ -21,6 +22,7 @@ import sfo.protocol.control.Drill;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Engine;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** Reports the state of this appliance, its peers and its groups. */
 public final class LocalAppliance implements ApplianceOperations {
@@ -49,8 +51,9 @@ public final class LocalAppliance implements ApplianceOperations {
                     List<CompletableFuture<Views.GroupView>> groups = snapshots.stream()
                             .filter(s -> s.state().definition().stream().anyMatch(d -> d.hasVoter(access.self()))
                                     && !s.state().destroyed())
-                            .map(s ->
-                                    health.unusable(s).thenCombine(around, (unusable, rest) -> view(s, unusable, rest)))
+                            .map(s -> health.unusable(s)
+                                    .thenCombine(health.foundations(s), Probed::new)
+                                    .thenCombine(around, (probed, rest) -> view(s, probed, rest)))
                             .toList();
                     return CompletableFuture.allOf(groups.toArray(CompletableFuture[]::new))
                             .thenApply(done ->
@@ -71,7 +74,10 @@ public final class LocalAppliance implements ApplianceOperations {
     /** @param found the storage discovery findings, by group */
     private record Around(Map<String, List<Reason>> found, Services.Shown services) {}
 
-    private Views.GroupView view(GroupViews.Known s, List<Reason> unusable, Around around) {
+    private record Probed(List<Reason> unusable, List<Reason> foundations) {}
+
+    private Views.GroupView view(GroupViews.Known s, Probed probed, Around around) {
+        Predicate<Reason> degrades = ReasonCode.anyOf(ReasonCode.RAID_DEGRADED, ReasonCode.FLUSHES_DISABLED);
         String name = s.state().definition().orElseThrow().name();
         boolean standby = DrillRules.isStandby(s.state(), access.self());
         Optional<Drill> drill =
@@ -79,7 +85,8 @@ public final class LocalAppliance implements ApplianceOperations {
         List<Reason> faults = Stream.of(
                         standby ? DrillRules.findings(s.state().definition().orElseThrow(), drill) : List.<Reason>of(),
                         access.diskFault(),
-                        unusable,
+                        probed.unusable(),
+                        probed.foundations().stream().filter(degrades).toList(),
                         around.services().wrong().getOrDefault(name, List.of()))
                 .flatMap(List::stream)
                 .toList();
@@ -87,9 +94,13 @@ public final class LocalAppliance implements ApplianceOperations {
                         s,
                         access.self(),
                         faults,
-                        Stream.concat(
-                                        agent.peerRegistry().mismatches().stream(),
-                                        around.found().getOrDefault(name, List.of()).stream())
+                        Stream.of(
+                                        agent.peerRegistry().mismatches(),
+                                        around.found().getOrDefault(name, List.of()),
+                                        probed.foundations().stream()
+                                                .filter(degrades.negate())
+                                                .toList())
+                                .flatMap(List::stream)
                                 .toList())
                 .withDrill(drill);
     }

@@ -83,7 +83,9 @@ public final class LocalFailovers implements FailoverOperations {
         return discovery.beside(
                 failover.group(),
                 access.wish(failover.group(), false, new OperatorRequest.Failover(failover, by), progress)
-                        .thenCompose(answer -> health.withOffline(failover.group(), answer)));
+                        .thenCompose(answer -> failover.dryRun() && answer.exit() == ExitCode.DONE
+                                ? health.withOwnFindings(failover.group(), answer)
+                                : health.withOffline(failover.group(), answer)));
     }
 
     @Override
@@ -101,6 +103,11 @@ public final class LocalFailovers implements FailoverOperations {
                         .toList();
                 return refusing.isEmpty()
                         ? submit(undo, by, progress)
+                                .thenApply(answer -> answer.exit() == ExitCode.DONE
+                                        ? answer.besides(found.stream()
+                                                .filter(reason -> reason.weight() == Reason.Weight.WARNS)
+                                                .toList())
+                                        : answer)
                         : CompletableFuture.completedFuture(
                                 Answer.refused("The undo would fail. No changes were made.", refusing));
             });

@@ -123,16 +123,19 @@ public final class LocalMoves implements MoveOperations {
         return access.ifKnown(
                 request.group(),
                 known -> obstacles(request, known)
-                        .thenCompose(found -> found.isEmpty()
-                                ? access.wish(request.group(), false, wish, progress)
-                                : completedFuture(Answer.refused(
-                                        wish.word() + " refused for group " + request.group()
-                                                + ": pre-flight checks failed. No changes were made.",
-                                        found))));
+                        .thenCompose(found ->
+                                found.stream().noneMatch(reason -> reason.weight() == Reason.Weight.BLOCKS)
+                                        ? access.wish(request.group(), false, wish, progress)
+                                                .thenApply(answer ->
+                                                        answer.exit() == ExitCode.DONE ? answer.besides(found) : answer)
+                                        : completedFuture(Answer.refused(
+                                                wish.word() + " refused for group " + request.group()
+                                                        + ": pre-flight checks failed. No changes were made.",
+                                                found))));
     }
 
     /**
-     * The obstacles that only the members' surveys reveal. The actor checks everything else, such as a member that is
+     * The obstacles and warnings that only the members' surveys reveal. The actor checks everything else, such as a member that is
      * down.
      */
     private CompletionStage<List<Reason>> obstacles(Planned request, GroupViews.Known known) {
@@ -161,7 +164,7 @@ public final class LocalMoves implements MoveOperations {
                                 .filter(survey -> survey.appliance().equals(to))
                                 .findFirst();
                         reasons.addAll(destination
-                                .map(survey -> SurveyRules.forUndo(group, survey))
+                                .map(survey -> SurveyRules.forHandover(group, survey))
                                 .orElseGet(() -> List.of(MoveRules.destinationSilent(to, group.name()))));
                         MoveRules.stillJoining(to, members).ifPresent(reasons::add);
                         // A silent gateway does not block moving a group that is already failing.
