@@ -44,7 +44,9 @@ final class AcknowledgedChanges {
         promised.clear();
     }
 
-    void check(String active, GroupDefinition served) {
+    void check(String active, GroupDefinition served, boolean overridden) {
+        // The promise is that every member has the change. A removed appliance can be made to serve by an override.
+        promised.removeIf(definition -> overridden && !definition.members().contains(active));
         Set<GroupDefinition> lost = new HashSet<>(promised);
         for (Optional<GroupDefinition> each = Optional.of(served);
                 each.isPresent() && !lost.isEmpty();

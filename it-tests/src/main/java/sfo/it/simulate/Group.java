@@ -393,7 +393,7 @@ final class Group {
             checkClaimIsCurrent(participant);
         }
         if (excuse.isEmpty()) {
-            changes.check(participant.name, participant.definition().orElseThrow());
+            changes.check(participant.name, participant.definition().orElseThrow(), participant.wasOverridden());
         }
         if (!hasVolume()) {
             return;
@@ -479,7 +479,7 @@ final class Group {
         }
         Participant active = on(claim.appliance());
         if (excuse.isEmpty()) {
-            changes.check(active.name, active.definition().orElseThrow());
+            changes.check(active.name, active.definition().orElseThrow(), active.wasOverridden());
         }
         boolean agrees = active.abstains()
                 || active.host.serves(

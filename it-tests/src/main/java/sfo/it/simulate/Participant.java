@@ -1017,4 +1017,8 @@ final class Participant {
     boolean isPrimary() {
         return copy.role == Role.PRIMARY;
     }
+
+    boolean wasOverridden() {
+        return state.overridden().isPresent();
+    }
 }
