@@ -22,18 +22,21 @@ class StorageLayersTest extends Sandbox {
     @Test
     void findsABtrfsThatLacksADeviceBelowALoopDevice() throws Exception {
         requireBtrfs();
-        sh("truncate -s 128M one two; mkdir mounted");
-        String one = sh("losetup --find --show one");
-        String two = sh("losetup --find --show two");
-        sh("mkfs.btrfs -q -draid1 -mraid1 $0 $1; mount -o device=$1 $0 mounted; truncate -s 1M mounted/file", one, two);
-        assertThat(degradedBelow(dir.resolve("mounted/file"))).isEmpty();
+        assertThat(degradedBelow(fileOnMirroredBtrfs("whole", false))).isEmpty();
+        Path file = fileOnMirroredBtrfs("degraded", true);
+        assertThat(degradedBelow(Path.of(sh("losetup --find --show $0", file)))).hasSize(1);
+    }
 
-        until(() -> attempt("umount", dir.resolve("mounted")).ok());
-        sh("wipefs -qaf $0", two);
-        until(() -> attempt("btrfs", "device", "scan", "--forget", two).ok());
-        sh("mount -o degraded $0 mounted", one);
-        assertThat(degradedBelow(Path.of(sh("losetup --find --show mounted/file"))))
-                .hasSize(1);
+    /** Mounts only once, because another test's mount namespace can keep an unmounted file system's devices busy. */
+    private Path fileOnMirroredBtrfs(String name, boolean losesADevice) {
+        String one = loopDevice(name + ".1", 128 << 20);
+        String two = loopDevice(name + ".2", 128 << 20);
+        mkfs("btrfs -draid1 -mraid1", one, two);
+        if (losesADevice) {
+            sh("wipefs -qaf $0; btrfs device scan --forget $0", two);
+        }
+        sh("mount --mkdir -o $0 $1 $2; truncate -s 1M $2/file", losesADevice ? "degraded" : "device=" + two, one, name);
+        return dir.resolve(name).resolve("file");
     }
 
     private static List<StorageLayers.Flaw> degradedBelow(Path path) throws Exception {
