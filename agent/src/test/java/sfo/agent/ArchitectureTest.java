@@ -83,7 +83,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule volumeBackEndsAreIndependent = slices().matching(
-                    "sfo.ops.volume.(qemu|drbd|snapshot|shared)..")
+                    "sfo.ops.volume.(qemu|drbd|sendreceive|shared)..")
             .should()
             .notDependOnEachOther();
 

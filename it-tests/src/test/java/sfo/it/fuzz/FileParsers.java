@@ -21,7 +21,7 @@ import sfo.config.load.SettingsFile;
 import sfo.config.load.StandaloneFile;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.autoservice.VolumeIdentity;
+import sfo.ops.volume.snapshot.VolumeIdentity;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.PidFile;
 import sfo.ops.share.importer.ShareImporter;

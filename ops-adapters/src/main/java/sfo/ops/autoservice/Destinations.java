@@ -1,5 +1,9 @@
 package sfo.ops.autoservice;
 
+import sfo.ops.offsite.CopyOwnership;
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.volume.snapshot.SnapshotVolume;
+import sfo.ops.volume.snapshot.VolumeIdentity;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;

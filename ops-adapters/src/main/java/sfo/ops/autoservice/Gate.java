@@ -1,5 +1,9 @@
 package sfo.ops.autoservice;
 
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.volume.snapshot.SnapshotVolume;
+import sfo.ops.volume.snapshot.Snapshots;
+import sfo.ops.offsite.SyncViews;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

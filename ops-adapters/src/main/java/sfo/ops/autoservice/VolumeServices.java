@@ -1,5 +1,16 @@
 package sfo.ops.autoservice;
 
+import sfo.ops.offsite.CopyOwnership;
+import sfo.ops.offsite.Copying;
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.offsite.RestorableSync;
+import sfo.ops.offsite.RestoreMark;
+import sfo.ops.volume.snapshot.SnapServices;
+import sfo.ops.volume.snapshot.SnapshotVolume;
+import sfo.ops.volume.snapshot.Snapshots;
+import sfo.ops.offsite.SyncViews;
+import sfo.ops.snapshot.VolumeGuard;
+import sfo.ops.volume.snapshot.VolumeIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

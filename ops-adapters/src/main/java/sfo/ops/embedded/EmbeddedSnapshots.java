@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.autoservice.SnapshotVolume;
-import sfo.ops.autoservice.Snapshots;
+import sfo.ops.volume.snapshot.SnapshotVolume;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.snapshot.SnapshotAccess;
 
 /** Simulates a mounted snapshot with a symbolic link, and the mirror by copying the volume. */

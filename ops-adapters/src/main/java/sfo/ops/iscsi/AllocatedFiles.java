@@ -14,7 +14,7 @@ import java.util.function.BiFunction;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.LunFiles;
-import sfo.ops.autoservice.RestoreMark;
+import sfo.ops.offsite.RestoreMark;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.IscsiTarget;

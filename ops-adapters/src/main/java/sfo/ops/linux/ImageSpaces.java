@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.autoservice.Snapshots;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.ops.volume.drbd.DrbdMirror;
 import sfo.ops.volume.fs.CreatedDirectories;

@@ -1,4 +1,4 @@
-/** Mounts the point-in-time views that syncs read, and restores volumes from their copies. */
+/** Writes off-site copies and archives, and defines their format. */
 @NullMarked
 package sfo.ops.offsite;
 

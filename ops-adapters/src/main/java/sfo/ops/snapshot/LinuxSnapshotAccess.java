@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.autoservice.Snapshots;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.snapshot.files.Cancellation;

@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.autoservice.Snapshots;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
 import sfo.ops.snapshot.files.Cancellation;

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.autoservice.Snapshots;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.snapshot.files.Hints;
 

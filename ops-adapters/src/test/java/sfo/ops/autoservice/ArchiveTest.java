@@ -1,5 +1,6 @@
 package sfo.ops.autoservice;
 
+import sfo.ops.volume.snapshot.VolumeIdentity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;

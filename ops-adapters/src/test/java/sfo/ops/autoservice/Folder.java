@@ -1,5 +1,7 @@
 package sfo.ops.autoservice;
 
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

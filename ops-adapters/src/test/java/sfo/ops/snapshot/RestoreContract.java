@@ -21,7 +21,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.api.VolumeSnapshots;
-import sfo.ops.autoservice.Snapshots;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.exec.Exec;
 import sfo.ops.faults.Faults;
 import sfo.ops.volume.fs.MountedVolumes;

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import sfo.ops.api.HostException;
-import sfo.ops.autoservice.Place;
-import sfo.ops.autoservice.SnapshotVolume;
-import sfo.ops.autoservice.Snapshots;
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.volume.snapshot.SnapshotVolume;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.autoservice.SnapshotVolume;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.ops.exec.Exec;
 
 /**

@@ -14,7 +14,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
-import sfo.ops.autoservice.Snapshots;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.IoCounters;
 import sfo.ops.exec.Tools;

@@ -1,4 +1,4 @@
-/** btrfs subvolumes and ZFS datasets that are replicated by sending snapshots. */
+/** What the snapshots of every kind of volume have in common. */
 @NullMarked
 package sfo.ops.volume.snapshot;
 

@@ -21,7 +21,7 @@ import sfo.ops.Sandbox;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.autoservice.Services;
-import sfo.ops.autoservice.SnapshotVolume;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.volume.ZfsDaemon;
 import sfo.protocol.model.AutoService;

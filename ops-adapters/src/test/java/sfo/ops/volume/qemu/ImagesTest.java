@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
-import sfo.ops.autoservice.Snapshots;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.volume.Backing;
 import sfo.ops.volume.RecordWriter;
 import sfo.ops.volume.SplitBrainCopy;

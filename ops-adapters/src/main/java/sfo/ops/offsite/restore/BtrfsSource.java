@@ -1,0 +1,81 @@
+package sfo.ops.offsite.restore;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.SiteCopies.Check;
+import sfo.ops.api.SiteCopies.Copy;
+import sfo.ops.offsite.RsyncCopy;
+import sfo.ops.offsite.ScratchDirectory;
+import sfo.ops.volume.snapshot.SnapServices;
+import sfo.ops.volume.snapshot.SnapshotVolume;
+import sfo.ops.offsite.StateSecrets;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.fs.BtrfsVolume;
+import sfo.protocol.model.Destination;
+
+/**
+ * Restores from snapshots that {@code btrfs receive} created. They are copied with rsync, because a btrfs stream cannot
+ * be received into the root of a mounted volume.
+ */
+record BtrfsSource(Exec exec, String location) implements CopySource {
+    private Destination at() {
+        return Destination.parse(location);
+    }
+
+    private RsyncCopy files(String snapshot) {
+        String host = location.substring("btrfs://".length(), location.indexOf('/', "btrfs://".length()));
+        return new RsyncCopy(
+                exec, Destination.parse((host.isEmpty() ? "" : host + ":") + at().text() + "/" + snapshot));
+    }
+
+    @Override
+    public List<Copy> find(Call call) throws HostException {
+        Set<String> services = new HashSet<>();
+        List<Copy> copies = new ArrayList<>();
+        for (String snapshot : CopySource.newestFirst(new BtrfsVolume(exec, Path.of(at().text())).sent(at(), call))) {
+            String service = snapshot.substring(
+                    0, snapshot.length() - SnapServices.time(snapshot).length() - 1);
+            if (services.add(service)) {
+                files(snapshot)
+                        .manifest(RsyncCopy.streamManifest(service), call)
+                        .ifPresent(manifest -> copies.add(new Copy(location, snapshot, manifest)));
+            }
+        }
+        return copies;
+    }
+
+    /**
+     * Checks only that the snapshot is still read-only. A received snapshot is always complete, and btrfs verifies its
+     * checksums on reading.
+     */
+    @Override
+    public Check check(Copy copy, Call call) throws HostException {
+        List<String> argv = new ArrayList<>(SnapshotVolume.at(at()));
+        argv.addAll(List.of("btrfs", "property", "get", "-ts", at().text() + "/" + copy.snapshot(), "ro"));
+        return new Check(
+                exec.need(call, argv, "").contains("ro=true")
+                        ? List.of()
+                        : List.of("snapshot " + copy.snapshot() + " was made writable, so it may have been changed"),
+                List.of());
+    }
+
+    @Override
+    public void restore(Copy copy, CopySource.Target target, Call call) throws HostException {
+        RsyncCopy files = files(copy.snapshot());
+        files.download(target.root(), target.options(), call);
+        try (ScratchDirectory scratch = ScratchDirectory.create()) {
+            files.fetch(
+                    StateSecrets.DIRECTORIES.stream()
+                            .map(directory -> ".sfo/" + directory + "/*")
+                            .toList(),
+                    scratch.path(),
+                    call);
+            StateSecrets.copy(scratch.path().resolve(".sfo"), target.root().resolve(".sfo"));
+        }
+    }
+}

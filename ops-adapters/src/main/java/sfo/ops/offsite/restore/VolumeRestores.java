@@ -1,0 +1,222 @@
+package sfo.ops.offsite.restore;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.api.SiteCopies;
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.offsite.RestoreMark;
+import sfo.ops.volume.snapshot.SnapshotVolume;
+import sfo.ops.autoservice.VolumeServices;
+import sfo.ops.exec.Exec;
+import sfo.ops.iscsi.ChapSecrets;
+import sfo.ops.server.RunFiles;
+import sfo.ops.volume.fs.Zfs;
+import sfo.protocol.json.Json;
+import sfo.protocol.model.Destination;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.Lun;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Volume;
+
+/** Restores mounted volumes from off-site copies, and tracks its progress in a {@link RestoreMark} on each. */
+public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores running) implements SiteCopies {
+    private static final String BY_HAND =
+            "To get its files anyway, create the group and the volume, and copy them with rsync; see \"Restoring data\" in the manual";
+
+    private CopySource source(String location) {
+        return switch (Destination.parse(location).kind()) {
+            case ZFS -> new ZfsSource(exec, zfs, location);
+            case BTRFS -> new BtrfsSource(exec, location);
+            case FOLDER, SSH, DAEMON -> new RsyncSource(exec, place, location);
+        };
+    }
+
+    @Override
+    public List<SiteCopies.Copy> find(String group, String location, Call call) throws HostException {
+        if (!VolumeServices.lacks().isEmpty()) {
+            throw new HostException("this appliance lacks " + String.join(", ", VolumeServices.lacks()));
+        }
+        CopySource source = source(location);
+        List<SiteCopies.Copy> all;
+        try {
+            all = source.find(call);
+        } catch (Invalid e) {
+            throw new HostException(
+                    "the manifest of " + location + " is unusable: " + e.getMessage() + ". " + BY_HAND, e);
+        } catch (HostException e) {
+            throw new HostException("cannot read " + location + ": " + e.getMessage(), e);
+        }
+        if (all.isEmpty()) {
+            throw new HostException(location
+                    + " has no copy with a group's definition. It is not the destination of a sync, its first sync did not finish, or release 0.2.0 or earlier wrote it. If the old group still runs, upgrade it and run the sync again. "
+                    + BY_HAND);
+        }
+        List<SiteCopies.Copy> own = all.stream()
+                .filter(copy -> copy.manifest().group().name().equals(group))
+                .toList();
+        if (own.isEmpty()) {
+            String other = all.get(0).manifest().group().name();
+            throw new HostException(location + " is a copy of group " + other + ", not of " + group
+                    + ". To restore that group, run: sfo restore " + other + " --from " + location);
+        }
+        return own;
+    }
+
+    @Override
+    public SiteCopies.Check check(SiteCopies.Copy copy, Call call) throws HostException {
+        return source(copy.location()).check(copy, call);
+    }
+
+    private static String origin(String volume, List<SiteCopies.Copy> copies) {
+        return copies.stream()
+                .flatMap(copy -> Stream.ofNullable(copy.manifest().volumeIds().get(volume)))
+                .map(UUID::toString)
+                .findFirst()
+                .orElse(volume);
+    }
+
+    @Override
+    public SiteCopies.Content content(String group, String volume, List<SiteCopies.Copy> copies) throws HostException {
+        Path root = place.root(group, volume);
+        Optional<RestoreMark> mark = RestoreMark.read(root);
+        if (mark.isPresent()) {
+            return mark.get().origin().equals(origin(volume, copies))
+                    ? mark.get().content()
+                    : SiteCopies.Content.FOREIGN;
+        }
+        for (Path entry : RunFiles.list(root)) {
+            boolean standard = Set.of("data", "lost+found", SnapshotVolume.FOLDER)
+                            .contains(entry.getFileName().toString())
+                    && Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS);
+            if (!entry.endsWith(".sfo") && !(standard && RunFiles.list(entry).isEmpty())) {
+                return SiteCopies.Content.FOREIGN;
+            }
+        }
+        return SiteCopies.Content.EMPTY;
+    }
+
+    @Override
+    public void reserve(String group, Volume volume, List<SiteCopies.Copy> copies, Call call) throws HostException {
+        if (content(group, volume.name(), copies) == SiteCopies.Content.EMPTY) {
+            for (SiteCopies.Copy copy : copies) {
+                source(copy.location()).requireVacant(copy, group, volume, call);
+            }
+            mark(
+                    group,
+                    volume.name(),
+                    new RestoreMark(origin(volume.name(), copies), List.of(), SiteCopies.Content.COPYING));
+        }
+    }
+
+    @Override
+    public void restore(GroupDefinition group, Volume volume, List<SiteCopies.Copy> copies, Call call)
+            throws HostException {
+        running.restore(group.name(), call, tagged -> {
+            WrittenBytes written = new WrittenBytes(place.root(group.name(), volume.name()), call.progress());
+            written.report();
+            try {
+                fill(group, volume, copies, tagged);
+            } finally {
+                written.stop();
+            }
+        });
+    }
+
+    private void fill(GroupDefinition group, Volume volume, List<SiteCopies.Copy> copies, Call call)
+            throws HostException {
+        Path root = place.root(group.name(), volume.name());
+        reserve(group.name(), volume, copies, call);
+        SiteCopies.Content content = content(group.name(), volume.name(), copies);
+        if (content == SiteCopies.Content.FOREIGN || content == SiteCopies.Content.FINISHED) {
+            throw new HostException("volume " + volume.name() + " contains other data, and was not changed");
+        }
+        List<String> digests =
+                copies.stream().map(copy -> copy.manifest().digest()).toList();
+        if (content == SiteCopies.Content.COPIED
+                && RestoreMark.read(root).orElseThrow().copies().equals(digests)) {
+            return;
+        }
+        String origin = origin(volume.name(), copies);
+        mark(group.name(), volume.name(), new RestoreMark(origin, digests, SiteCopies.Content.COPYING));
+        // --delete removes what an interrupted attempt left: temporary files, and files from an older copy.
+        List<String> options = List.of("--delete-before", "--filter=P /lost+found", "--filter=P /data");
+        for (SiteCopies.Copy copy : copies) {
+            source(copy.location()).restore(copy, new CopySource.Target(group, volume, root, options), call);
+        }
+        for (Volume each : group.volumes()) {
+            exec.need(
+                    call,
+                    "sync",
+                    "--file-system",
+                    place.root(group.name(), each.name()).toString());
+        }
+        mark(group.name(), volume.name(), new RestoreMark(origin, digests, SiteCopies.Content.COPIED));
+    }
+
+    private void mark(String group, String volume, RestoreMark mark) throws HostException {
+        place.write(group, volume, RestoreMark.FILE, Json.bytes(mark));
+    }
+
+    @Override
+    public long lunBytes(String group, Lun lun) throws HostException {
+        Path root = place.root(group, lun.volume());
+        Path file = root.resolve(lun.path());
+        try {
+            return Files.isRegularFile(file) && file.toRealPath().startsWith(root.toRealPath()) ? Files.size(file) : 0;
+        } catch (IOException e) {
+            throw new HostException("cannot inspect " + file + ": " + e, e);
+        }
+    }
+
+    @Override
+    public boolean lockIfSecretMissing(String group, IscsiTarget target) throws HostException {
+        Set<Path> mounts = new HashSet<>();
+        for (Lun lun : target.luns()) {
+            mounts.add(place.root(group, lun.volume()));
+        }
+        return target.chapUser().isPresent()
+                && ChapSecrets.lockIfMissing(target.chapUser().get(), mounts);
+    }
+
+    @Override
+    public void finish(String group, String volume, List<SiteCopies.Copy> takenOver) throws HostException {
+        RestoreMark copied = RestoreMark.read(place.root(group, volume))
+                .orElseThrow(() -> new HostException("volume " + volume + " has not been restored"));
+        mark(
+                group,
+                volume,
+                new RestoreMark(
+                        copied.origin(),
+                        takenOver.stream()
+                                .map(copy -> copy.manifest().digest())
+                                .filter(copied.copies()::contains)
+                                .toList(),
+                        SiteCopies.Content.FINISHED));
+    }
+
+    /** The warning for a mounted volume whose restore has not finished. */
+    public static Optional<Reason> unfinished(String group, String volume, Path root) {
+        try {
+            return RestoreMark.read(root)
+                    .filter(mark -> mark.content() != SiteCopies.Content.FINISHED)
+                    .map(mark -> ReasonCode.RESTORE_UNFINISHED.warns(
+                            "the restore of volume " + volume + " has not finished",
+                            "if it is no longer running, repeat: sfo restore " + group + " --from DESTINATION"));
+        } catch (HostException unreadable) {
+            return Optional.empty(); // The health probes report a volume that cannot be read.
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** Checks off-site copies, and restores data from them. */
+@NullMarked
+package sfo.ops.offsite.restore;
+
+import org.jspecify.annotations.NullMarked;

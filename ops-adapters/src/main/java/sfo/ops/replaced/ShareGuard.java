@@ -1,0 +1,115 @@
+package sfo.ops.replaced;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import sfo.ops.api.Adapter;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.server.GroupServers;
+import sfo.ops.server.RunFiles;
+import sfo.ops.server.ShareDirectories;
+import sfo.ops.share.smb.PersistentHandles;
+import sfo.protocol.model.Share;
+import sfo.protocol.plan.Facts;
+import sfo.protocol.plan.Resource;
+import sfo.protocol.plan.Resource.NfsServer;
+import sfo.protocol.plan.Resource.SmbServer;
+
+/** Restarts an SMB or NFS server when its {@link OpenedPaths} require that. Adds the fact {@code replaced}. */
+final class ShareGuard<R extends Resource> extends Guard<R> {
+    private static final String REPLACED = "replaced";
+
+    private final GroupServers servers;
+
+    ShareGuard(Adapter<R> inner, GroupServers servers) {
+        super(inner);
+        this.servers = servers;
+    }
+
+    private OpenedPaths opened(R resource) {
+        return new OpenedPaths(servers.server(resource.group(), resource instanceof SmbServer ? "smb" : "nfs"));
+    }
+
+    private boolean needsRestart(R resource) throws HostException {
+        try {
+            return opened(resource).needsRestart();
+        } catch (IOException e) {
+            throw new HostException("cannot inspect the files of " + resource.title() + ": " + e, e);
+        }
+    }
+
+    @Override
+    public Facts inspect(R resource, Call call) throws HostException {
+        Facts facts = inner.inspect(resource, call);
+        return !facts.isNothing() && needsRestart(resource) ? facts.with(REPLACED, "yes") : facts;
+    }
+
+    @Override
+    public boolean holds(R resource, Facts facts) {
+        return facts.get(REPLACED).isEmpty() && inner.holds(resource, facts);
+    }
+
+    @Override
+    public void apply(R resource, Call call) throws HostException {
+        if (needsRestart(resource)) {
+            inner.revert(resource, Facts.NOTHING, call);
+        }
+        inner.apply(resource, call);
+        record(resource);
+    }
+
+    @Override
+    public void keep(R resource, Call call) throws HostException {
+        inner.keep(resource, call);
+        record(resource);
+    }
+
+    @Override
+    public void revert(R resource, Facts before, Call call) throws HostException {
+        inner.revert(resource, before, call);
+    }
+
+    private void record(R resource) throws HostException {
+        OpenedPaths opened = opened(resource);
+        List<Path> paths = new ArrayList<>();
+        if (resource instanceof SmbServer smb) {
+            addShares(smb.shares(), smb.mounts(), paths);
+            Stream.of(
+                            "private/passdb",
+                            "private/secrets",
+                            "private/netlogon_creds_cli",
+                            "state/account_policy",
+                            "state/group_mapping",
+                            "state/registry",
+                            "state/share_info",
+                            "state/winbindd_idmap")
+                    .forEach(database -> paths.add(Path.of(smb.state(), database + ".tdb")));
+            paths.addAll(PersistentHandles.databases(smb));
+            // Also track smbd's message socket. Without it, smbd misses the request to reload its shares.
+            String pid = RunFiles.read(opened.server().file("pid/smbd.pid")).strip();
+            paths.add(Path.of(smb.state(), "private/msg.sock", pid));
+        } else if (resource instanceof NfsServer nfs) {
+            addShares(nfs.shares(), nfs.mounts(), paths);
+            paths.add(Path.of(nfs.state(), "statd/current"));
+            if (nfs.kernel()) {
+                paths.add(Path.of(nfs.state(), "nfsdcld/main.sqlite"));
+            }
+        }
+        try {
+            opened.record(paths);
+        } catch (IOException e) {
+            throw new HostException("cannot record the files of " + resource.title() + ": " + e, e);
+        }
+    }
+
+    private static void addShares(List<Share> shares, Map<String, String> mounts, List<Path> paths)
+            throws HostException {
+        for (Share share : shares) {
+            paths.add(ShareDirectories.of(share, mounts));
+        }
+    }
+}

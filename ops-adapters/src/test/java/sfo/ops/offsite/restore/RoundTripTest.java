@@ -1,0 +1,272 @@
+package sfo.ops.offsite.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import sfo.ops.Sandbox;
+import sfo.ops.api.HostException;
+import sfo.ops.api.SiteCopies;
+import sfo.ops.api.SiteCopies.Content;
+import sfo.ops.api.SiteCopies.Copy;
+import sfo.ops.autoservice.Services;
+import sfo.ops.autoservice.VolumeServices;
+import sfo.ops.exec.Exec;
+import sfo.ops.volume.fs.MountedVolumes;
+import sfo.ops.volume.fs.Zfs;
+import sfo.protocol.model.AutoService;
+import sfo.protocol.model.Destination;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Volume;
+import sfo.protocol.plan.Resource.AutoServices;
+import sfo.testing.HostTest;
+import sfo.testing.LongTest;
+
+/** Syncs a btrfs volume with the real tools, and restores it onto another. */
+@HostTest
+@LongTest
+class RoundTripTest extends Sandbox {
+    private static final Volume TANK = Services.DEFINITION.volumes().get(0);
+    /** Stands in for ssh. The login {@code backup} is unprivileged. */
+    private static final String SHELL = """
+    #!/bin/sh
+    case " $* " in *" -l backup "*) user="setpriv --reuid=34 --regid=34 --clear-groups";; esac
+    only=$(cat "${0%/*}/restriction" 2>/dev/null)
+            while [ "$1" != vault ]; do shift; done
+    shift
+            [ -z "$only" ] || SSH_ORIGINAL_COMMAND="$*" exec $user rrsync $only "${0%/*}/vault"
+            exec $user sh -c "$*"
+    """;
+
+    private volatile String failing = "nothing";
+    private final Exec exec = new Exec(argv -> argv.contains(failing)
+            ? List.of("false")
+            : Stream.concat(
+                            Stream.of("env", "RSYNC_CONNECT_PROG=rsync --daemon --config=" + dir + "/rsyncd.conf"),
+                            argv.stream())
+                    .map(word -> word.replaceFirst("^(--rsh=)?ssh\\b", "$1" + dir + "/ssh"))
+                    .toList());
+    private final VolumeRestores restores = new VolumeRestores(
+            exec, new Zfs(exec, List.of()), place("new"), new RunningRestores(exec, dir.resolve("running")));
+    private final String vault = dir + "/vault/copy";
+    private GroupDefinition group = Services.DEFINITION;
+
+    private MountedVolumes place(String name) {
+        return new MountedVolumes(exec, (g, v) -> dir.resolve(name), (g, v) -> Optional.empty());
+    }
+
+    @BeforeEach
+    void volumes() throws IOException {
+        assumeTrue(Stream.of("rsync", "mkfs.btrfs", "setfacl")
+                .allMatch(tool -> Exec.find(tool).isPresent()));
+        Files.writeString(dir.resolve("ssh"), SHELL);
+        sh("""
+    chmod 755 . ssh
+                printf '%s\\n' "log file = $PWD/log" uid=0 gid=0 [vault] "path = $PWD/vault" 'read only = no' >rsyncd.conf
+    for v in old new vault; do truncate -s 128M $v.img; mkfs.btrfs -q $v.img; mkdir $v; mount -o loop $v.img $v; done
+    mkdir -p vault/copy new/.sfo new/data old/data/empty old/luns old/.sfo/private
+    chown 34:34 vault/copy
+    cd old; echo hash-5e1 >.sfo/private/passdb.tdb
+    echo one >data/file; chown 1234:99 data/file; setfacl -m u:77:rw data/file; ln data/file data/hard
+    ln -s /etc/passwd data/link; echo odd >"$(printf 'data/a\\n\\377 b')"
+    truncate -s 150M luns/vm; echo end >>luns/vm; touch -d 2021-01-01 luns/vm
+    """);
+        Files.setAttribute(dir.resolve("old/data/file"), "user:DosStream.notes", new byte[] {7});
+    }
+
+    private static AutoService service(String to) {
+        return Services.of(AutoService.Kind.SYNC, "", to, !to.startsWith("btrfs"), AutoService.Selection.NONE)
+                .withNewDefaults();
+    }
+
+    private String sync(String volume, AutoService service) throws HostException {
+        VolumeServices host = new VolumeServices(dir.resolve("run"), exec, place(volume));
+        group = group.withServices(List.of(service));
+        host.adapter().apply(new AutoServices("g1", group.services()), call());
+        host.requireDestination("g1", service, call());
+        return service.syncsTo(Destination.Kind.BTRFS)
+                ? host.sendRestorable(
+                                group,
+                                service,
+                                service.snapshotAt(Instant.now()),
+                                host.sent("g1", service, call()).stream().findFirst(),
+                                call())
+                        .toString()
+                : host.syncRestorable(group, service, call());
+    }
+
+    private List<Copy> find(String location) throws HostException {
+        return restores.find("g1", location, call());
+    }
+
+    private List<String> defects() throws HostException {
+        return restores.check(find(vault).get(0), call()).defects();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'',''",
+        "vault:,vault:",
+        "backup@vault:,backup@vault:",
+        "backup@vault:,''",
+        "btrfs://,btrfs://",
+        "btrfs://vault,btrfs://vault"
+    })
+    void restoresEverythingAndCopiesSecretsOnlyOnRequest(String to, String from) throws HostException {
+        assertThat(sync("old", service(to + vault))).contains("left out: passwords");
+        assertThat(sh("find vault -name passdb.tdb")).isEmpty();
+        sh("echo second >old/data/file");
+        sync("old", service(to + vault).withCopyOptions(Optional.empty(), Optional.of(true)));
+        sh("mount -o remount,ro vault");
+        List<Copy> copies = find(from + vault);
+        assertThat(restores.check(copies.get(0), call())).isEqualTo(new SiteCopies.Check(List.of(), List.of()));
+        restores.restore(group, TANK, copies, call());
+        assertThat(sh("rsync -naHAXiO --delete --exclude=/.s* old/ new/")).isEmpty();
+        assertThat(dir.resolve("new/data/file")).hasContent("second");
+        assertThat(dir.resolve("new/.sfo/private/passdb.tdb")).hasContent("hash-5e1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "backup@vault:"})
+    void keepsDeletedAndOverwrittenFilesUntilTheyExpire(String to) throws HostException {
+        sync("old", service(to + vault).withCopyOptions(Optional.empty(), Optional.of(true)));
+        sh("rm old/data/hard; echo encrypted >old/data/file");
+        sync("old", service(to + vault));
+        sync("old", service(to + vault));
+        assertThat(sh("cd vault/copy/.sfo/deleted/*/data; cat file hard").lines())
+                .containsExactly("one", "one");
+        assertThat(sh("find vault -name passdb.tdb")).isEmpty();
+        sh("rm old/data/file; cd vault/copy/.sfo/deleted; mv * 2020-01-01T000000.000Z; mkdir 1-mine");
+        sync("old", service(to + vault));
+        assertThat(sh("cd vault/copy/.sfo/deleted; rmdir 1-mine; cat */data/*").strip())
+                .isEqualTo("encrypted");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "rm data/file",
+                "rmdir data/empty",
+                "rm data/link",
+                "truncate -s 1M luns/vm",
+                "touch -d 2020-01-01 data/file",
+                "echo >.sfo/copy/files"
+            })
+    void findsDamage(String damage) throws HostException {
+        sync("old", service(vault));
+        sh("cd vault/copy; " + damage);
+        assertThat(defects()).singleElement().asString().contains(damage.replaceFirst(".*[ >]", ""));
+    }
+
+    @Test
+    void recognizesInterruptedForeignEditedAndEarlierCopies() throws HostException {
+        sync("old", service(vault));
+        failing = "--stats";
+        assertThatThrownBy(() -> sync("old", service(vault))).isInstanceOf(HostException.class);
+        assertThat(defects()).isEmpty();
+        sh("echo second >old/data/file");
+        failing = "--checksum";
+        assertThatThrownBy(() -> sync("old", service(vault))).isInstanceOf(HostException.class);
+        assertThat(defects()).first().asString().contains("interrupted");
+        assertThatThrownBy(() -> restores.find("g2", vault, call())).hasMessageContaining("sfo restore g1");
+        sh("sed -i s/true/false/ vault/copy/.sfo/copy/manifest.json");
+        assertThatThrownBy(() -> find(vault)).hasMessageContaining("checksum");
+        sh("rm -r vault/copy/.sfo/copy");
+        assertThatThrownBy(() -> find(vault)).hasMessageContaining("0.2.0");
+    }
+
+    @Test
+    void namesOwnersThatAnExistingDestinationDrops() throws HostException {
+        sync("old", service(vault));
+        sh("chown -hR 34:34 vault/copy");
+        assertThat(sync("old", service("backup@vault:" + vault))).contains("owners");
+        assertThat(find(vault).get(0).manifest().owners()).isFalse();
+    }
+
+    @Test
+    void continuesOnlyItsOwnRestoreAndThenTakesTheCopyOver() throws HostException {
+        sync("old", service(vault));
+        List<Copy> copies = find(vault);
+        sh("touch new/data/mine");
+        assertThatThrownBy(() -> restores.restore(group, TANK, copies, call())).isInstanceOf(HostException.class);
+        sh("rm new/data/mine");
+        failing = "--sparse";
+        assertThatThrownBy(() -> restores.restore(group, TANK, copies, call())).isInstanceOf(HostException.class);
+        failing = "nothing";
+        assertThat(restores.content("g1", "tank", copies)).isEqualTo(Content.COPYING);
+        assertThatThrownBy(() -> sync("new", service(vault))).hasMessageContaining("sfo auto adopt");
+        sh("touch new/data/.file.partial");
+        restores.restore(group, TANK, copies, call());
+        assertThat(dir.resolve("new/data/.file.partial")).doesNotExist();
+        restores.finish("g1", "tank", copies);
+        assertThat(sync("new", service(vault))).startsWith("0 files copied");
+        assertThatThrownBy(() -> sync("old", service(vault))).hasMessageContaining("sfo auto adopt");
+    }
+
+    @Test
+    void findsChangedContentWithTheSameSizeAndTime() throws HostException {
+        sync("old", service(vault));
+        sync("old", service(vault));
+        sh(
+                "cd vault/copy; for f in luns/vm data/a*; do printf X | dd of=\"$f\" conv=notrunc; touch -r \"../../old/$f\" \"$f\"; done");
+        assertThat(defects()).singleElement().asString().contains("luns/vm", "2 in all");
+    }
+
+    @Test
+    void copiesASecondWriteWithinTheSameSecond() throws HostException {
+        long second = Instant.now().getEpochSecond();
+        for (int version = 1; version <= 2; version++) {
+            sh("echo %d >old/data/file; touch -d @%d.%1$d old/data/file".formatted(version, second));
+            sync("old", service(vault));
+        }
+        assertThat(Path.of(vault, "data/file")).hasContent("2");
+        assertThat(defects()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"vault,-wo", "backup@vault,-no-lock"})
+    void syncsWithAKeyThatIsRestrictedToRsync(String login, String restriction) throws HostException {
+        assumeTrue(Exec.find("rrsync").isPresent());
+        sh("printf %s " + restriction + " >restriction");
+        sync("old", service(login + ":/copy"));
+        sh("echo second >old/data/file");
+        sync("old", service(login + ":/copy"));
+        assertThat(defects()).isEmpty();
+        assertThat(sh("cat vault/copy/.sfo/deleted/*/data/file").strip()).isEqualTo("one");
+        restores.restore(group, TANK, find(vault), call());
+        assertThat(sh("stat -c %u new/data/file").strip()).isEqualTo("1234");
+    }
+
+    @Test
+    void followsNoLinkOutOfTheVolume() {
+        sh("ln -s ../old new/link");
+        CopySource.Target target = new CopySource.Target(group, TANK, dir.resolve("new"), List.of());
+        for (String path : List.of("link/data", "./.sfo")) {
+            assertThatThrownBy(() -> target.directory(path)).isInstanceOf(HostException.class);
+        }
+    }
+
+    @Test
+    void restoresFromAnRsyncDaemon() throws HostException {
+        String daemon = "rsync://localhost/vault/copy";
+        sync("old", service(daemon));
+        sh("echo second >old/data/file");
+        sync("old", service(daemon));
+        assertThat(sh("cat vault/copy/.sfo/deleted/*/data/file").strip()).isEqualTo("one");
+        assertThat(restores.check(find(daemon).get(0), call())).isEqualTo(new SiteCopies.Check(List.of(), List.of()));
+        restores.restore(group, TANK, find(daemon), call());
+        assertThat(sh("rsync -naHAXicO --delete --exclude=/.s* old/ new/")).isEmpty();
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package sfo.ops.replaced;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package sfo.ops.restore;
-
-import org.jspecify.annotations.NullMarked;
