@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -142,11 +143,11 @@ public final class Exec {
                 }
                 exit = process.exitValue() == 0 ? exit : process.exitValue();
             }
-            in.get(1, TimeUnit.SECONDS);
+            afterExit(in, run);
             for (CompletableFuture<String> error : errors) {
-                err.append(error.get(1, TimeUnit.SECONDS));
+                err.append(afterExit(error, run));
             }
-            return new Output(exit, out.get(1, TimeUnit.SECONDS), err.toString());
+            return new Output(exit, afterExit(out, run), err.toString());
         } catch (HostException e) {
             throw ended(processes, run, kind, e);
         } catch (InterruptedException e) {
@@ -157,6 +158,22 @@ public final class Exec {
         } catch (TimeoutException e) {
             String why = " exited with status " + last.exitValue() + ", but a child process is keeping its output open";
             throw ended(processes, run, kind, new HostException(words + why, e));
+        }
+    }
+
+    /**
+     * Waits for a pipe of a command that has exited. If the command has left no child, the delay is this process's own,
+     * as on an overloaded host, so the wait is longer.
+     */
+    static <T> T afterExit(Future<T> pipe, String run)
+            throws HostException, InterruptedException, ExecutionException, TimeoutException {
+        try {
+            return pipe.get(1, TimeUnit.SECONDS);
+        } catch (TimeoutException late) {
+            if (!TaggedProcesses.carriers(RUN, run).isEmpty()) {
+                throw late;
+            }
+            return pipe.get(20, TimeUnit.SECONDS);
         }
     }
 

@@ -92,7 +92,7 @@ final class TaggedProcesses {
         }
     }
 
-    private static List<ProcessHandle> carriers(String variable, String value) throws HostException {
+    static List<ProcessHandle> carriers(String variable, String value) throws HostException {
         return ProcFs.processes(
                 process -> ProcFs.runsProgram(process) && carries(process, variable + "=" + value + "\0"));
     }

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -199,5 +200,11 @@ class ExecTest {
                         .out()
                         .strip())
                 .isEqualTo("20971520");
+    }
+
+    @Test
+    void waitsForALateReaderIfNoChildIsLeft() throws Exception {
+        var late = new CompletableFuture<String>().completeOnTimeout("output", 1500, TimeUnit.MILLISECONDS);
+        assertThat(Exec.afterExit(late, "no such command")).isEqualTo("output");
     }
 }
