@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -12,6 +13,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
+import sfo.ops.exec.Poll;
 import sfo.protocol.model.Volume;
 
 /** Creates a file system with the standard directories of a volume. */
@@ -22,24 +24,25 @@ public final class FileSystems {
     /** Matches mke2fs 1.47 and later. */
     private static final Pattern PREZEROED_SINCE = Pattern.compile("mke2fs (1\\.(4[7-9]|[5-9]\\d)|[2-9])\\.");
 
-    private static final int MKFS_ATTEMPTS = 5;
+    private static final Duration MKFS_PATIENCE = Duration.ofSeconds(45);
 
     private FileSystems() {}
 
     /**
      * Runs mkfs, and retries after one known race: before it writes, mkfs.btrfs examines every mounted loop device, and
-     * fails if an unrelated loop device is detached at that moment. This race can be recognized only by the error
-     * message.
+     * fails while an unrelated loop device is being detached or has lost its file. This can be recognized only by the error message.
      */
     public static void runMkfs(Exec exec, List<String> argv, Call call) throws HostException {
-        for (int attempt = 1; ; attempt++) {
+        Call patience = call.atMost(MKFS_PATIENCE);
+        while (true) {
             try {
                 exec.need(call, argv, "");
                 return;
             } catch (HostException e) {
-                if (attempt == MKFS_ATTEMPTS || !String.valueOf(e.getMessage()).contains("cannot check mount status")) {
+                if (patience.left().isZero() || !String.valueOf(e.getMessage()).contains("cannot check mount status")) {
                     throw e;
                 }
+                Poll.every(Duration.ofMillis(100)).pause();
             }
         }
     }

@@ -24,13 +24,13 @@ class FileSystemsTest {
         FileSystems.runMkfs(
                 new Exec(),
                 List.of("sh", "-c", script, dir.toString(), String.valueOf(times), error),
-                Call.within(Duration.ofMinutes(1)));
+                Call.within(Duration.ofSeconds(times > 10 ? 1 : 60)));
     }
 
     @Test
     void repeatsMkfsAfterAnotherLoopDeviceWasDetached() throws Exception {
-        runMkfsThatFails(1, RACE);
-        assertThat(Files.readAllLines(dir.resolve("runs"))).hasSize(2);
+        runMkfsThatFails(8, RACE);
+        assertThat(Files.readAllLines(dir.resolve("runs"))).hasSize(9);
     }
 
     @Test
