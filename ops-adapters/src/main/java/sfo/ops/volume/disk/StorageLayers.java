@@ -29,7 +29,7 @@ public final class StorageLayers {
     private static final Pattern LEGS =
             Pattern.compile("(?m)^\\d+ \\d+ (?:raid \\S+ \\d+|mirror .*? \\d+/\\d+ 1) (\\S+)");
 
-    private static final Pattern POOL_DEVICE = Pattern.compile("(?m)^\\s+(/\\S+)");
+    private static final Pattern POOL_DEVICE = Pattern.compile("(?m)^\\t {2,}(\\S+)");
 
     /** @param command shows the details, or corrects the setting */
     public record Flaw(String text, String command) {}
@@ -170,14 +170,17 @@ public final class StorageLayers {
                 .anyMatch(each -> each.name().equals(pool) && each.health().equals("DEGRADED"))) {
             degraded.add(new Flaw("the ZFS pool " + pool + " is degraded", "zpool status " + ShellWord.of(pool)));
         }
-        // zfs-fuse cannot list the devices by path.
         Exec.Output devices = zfs.run(call, "zpool", "status", "-P", pool);
+        if (!devices.ok()) {
+            // zfs-fuse has no -P. It prints whole paths, but leaves out "/dev/".
+            devices = zfs.run(call, "zpool", "status", pool);
+        }
         for (String device : POOL_DEVICE
                 .matcher(devices.ok() ? devices.out() : "")
                 .results()
                 .map(match -> match.group(1))
                 .toList()) {
-            visit(Path.of(device));
+            visit(Path.of("/dev").resolve(device));
         }
     }
 

@@ -62,6 +62,19 @@ class StorageLayersTest extends Sandbox {
         assertThat(broken.degraded()).extracting(StorageLayers.Flaw::command).containsExactly("zpool status pool");
     }
 
+    @Test
+    void findsAFlawBelowAPool() throws Exception {
+        requireBtrfs();
+        require("zfs-fuse");
+        Path file = fileOnMirroredBtrfs("degraded", true);
+        List<String> within = ZfsDaemon.start(this, "a").within();
+        sh("truncate -s 64M $0", file);
+        run(within, "zpool", "create", "-m", "none", "pool", file);
+        StorageLayers layers = layers(new Zfs(EXEC, within));
+        layers.visitDataset("pool", true);
+        assertThat(layers.degraded()).extracting(StorageLayers.Flaw::command).containsExactly("btrfs filesystem show");
+    }
+
     /** zfs-fuse lacks the property, so a script stands in for OpenZFS. */
     @Test
     void findsAndCorrectsDatasetsThatIgnoreFlushes() throws Exception {
