@@ -3,12 +3,19 @@ package sfo.ops.share.durability;
 import static sfo.ops.Samples.nfs;
 import static sfo.ops.Samples.smb;
 
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.zip.CRC32C;
 import sfo.ops.Samples;
 import sfo.ops.Sandbox;
 import sfo.ops.iscsi.IscsiServerAdapter;
@@ -69,6 +76,9 @@ abstract class ServedDisk extends Sandbox {
     Recovered afterPowerCut(String fileSystem) throws Exception {
         Path volume = dir.resolve("recovered/vol");
         disk.copyFlushed(dir.resolve("copy/image"));
+        if (fileSystem.equals("btrfs")) {
+            giveNewId(dir.resolve("copy/image"));
+        }
         if (fileSystem.equals("zfs")) {
             run(survivorsZfs, "zpool", "import", "-f", "-d", dir + "/copy", "-R", dir + "/recovered", "tank", "copy");
         } else {
@@ -86,5 +96,22 @@ abstract class ServedDisk extends Sandbox {
             Mounts.unmount(EXEC, volume, call());
         }
         return recovered;
+    }
+
+    /**
+     * Does what {@code btrfstune -m} does, which refuses a file system with a log to replay. Not every kernel mounts a btrfs
+     * beside another with the same ID. The offsets are those of {@code struct btrfs_super_block}.
+     */
+    private static void giveNewId(Path image) throws IOException {
+        try (FileChannel file = FileChannel.open(image, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+            ByteBuffer block = ByteBuffer.allocate(4096).order(ByteOrder.LITTLE_ENDIAN);
+            file.read(block, 64 << 10);
+            block.put(0x23b, block, 0x20, 16);
+            block.putLong(0x20, UUID.randomUUID().getLeastSignificantBits());
+            block.putLong(0xbc, block.getLong(0xbc) | 1 << 10);
+            CRC32C sum = new CRC32C();
+            sum.update(block.array(), 0x20, 4096 - 0x20);
+            file.write(block.putInt(0, (int) sum.getValue()).rewind(), 64 << 10);
+        }
     }
 }
