@@ -42,9 +42,15 @@ class ArchitectureTest {
                     .or(belongToAnyOf(sfo.ops.volume.Mirror.class)));
 
     @ArchTest
-static final ArchRule volumesKnowNeitherJobsNorRestores = noClasses().that().resideInAPackage("sfo.ops.volume..").should().dependOnClassesThat().resideInAnyPackage("sfo.ops.autoservice..", "sfo.ops.offsite..", "sfo.ops.snapshot..");
+    static final ArchRule volumesKnowNeitherJobsNorRestores = noClasses()
+            .that()
+            .resideInAPackage("sfo.ops.volume..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("sfo.ops.autoservice..", "sfo.ops.offsite..", "sfo.ops.snapshot..");
 
-@ArchTest static final ArchRule embeddedHostsTouchNothingReal = noClasses()
+    @ArchTest
+    static final ArchRule embeddedHostsTouchNothingReal = noClasses()
             .that()
             .resideInAPackage("sfo.ops.embedded")
             .should()

@@ -1,9 +1,5 @@
 package sfo.ops.autoservice;
 
-import sfo.ops.offsite.CopyOwnership;
-import sfo.ops.volume.snapshot.Place;
-import sfo.ops.volume.snapshot.SnapshotVolume;
-import sfo.ops.volume.snapshot.VolumeIdentity;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -14,6 +10,10 @@ import java.util.UUID;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.offsite.CopyOwnership;
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.volume.snapshot.SnapshotVolume;
+import sfo.ops.volume.snapshot.VolumeIdentity;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Destination;

@@ -1,9 +1,5 @@
 package sfo.ops.autoservice;
 
-import sfo.ops.volume.snapshot.Place;
-import sfo.ops.volume.snapshot.SnapshotVolume;
-import sfo.ops.volume.snapshot.Snapshots;
-import sfo.ops.offsite.SyncViews;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -21,6 +17,10 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.TakenAway;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
+import sfo.ops.offsite.SyncViews;
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.volume.snapshot.SnapshotVolume;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.plan.Resource.AutoServices;

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.snapshot.SnapshotAccess;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.ops.volume.snapshot.Snapshots;
-import sfo.ops.snapshot.SnapshotAccess;
 
 /** Simulates a mounted snapshot with a symbolic link, and the mirror by copying the volume. */
 record EmbeddedSnapshots(EmbeddedHost host) implements SnapshotAccess {

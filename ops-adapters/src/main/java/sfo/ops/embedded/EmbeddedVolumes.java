@@ -9,9 +9,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapshotVolume;
-import sfo.ops.embedded.Volumes.VolumeId;
 import sfo.protocol.model.Destination;
 import sfo.protocol.model.MirrorState.Sync;
 

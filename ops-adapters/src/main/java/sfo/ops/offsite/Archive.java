@@ -1,6 +1,5 @@
 package sfo.ops.offsite;
 
-import sfo.ops.volume.snapshot.SnapshotVolume;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -16,6 +15,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.Destination;
 
 /**

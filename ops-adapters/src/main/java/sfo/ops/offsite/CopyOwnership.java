@@ -1,7 +1,5 @@
 package sfo.ops.offsite;
 
-import sfo.ops.volume.snapshot.Place;
-import sfo.ops.volume.snapshot.VolumeIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,6 +12,8 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.volume.snapshot.VolumeIdentity;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Destination;
 

@@ -1,7 +1,5 @@
 package sfo.ops.offsite;
 
-import sfo.ops.volume.snapshot.Place;
-import sfo.ops.volume.snapshot.SnapshotVolume;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,6 +22,8 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.ServiceRuns.Moved;
 import sfo.ops.api.ServiceRuns.Seen;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Destination;
 

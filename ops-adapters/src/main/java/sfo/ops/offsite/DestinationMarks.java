@@ -1,6 +1,5 @@
 package sfo.ops.offsite;
 
-import sfo.ops.volume.snapshot.SnapshotVolume;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +12,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.Destination;
 
 /**

@@ -1,8 +1,5 @@
 package sfo.ops.offsite;
 
-import sfo.ops.volume.snapshot.Place;
-import sfo.ops.volume.snapshot.SnapshotVolume;
-import sfo.ops.volume.snapshot.VolumeIdentity;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +14,9 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.volume.snapshot.SnapshotVolume;
+import sfo.ops.volume.snapshot.VolumeIdentity;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
@@ -183,7 +183,8 @@ public record RestorableSync(Exec exec, Place place, SyncViews views, Path uploa
         return manifest;
     }
 
-    public List<String> send(CopyManifest manifest, SnapshotVolume volume, String name, Optional<String> since, Call call)
+    public List<String> send(
+            CopyManifest manifest, SnapshotVolume volume, String name, Optional<String> since, Call call)
             throws HostException {
         AutoService service = manifest.service();
         Destination to = Destination.parse(service.destination());

@@ -1,6 +1,5 @@
 package sfo.ops.offsite;
 
-import sfo.ops.volume.snapshot.SnapshotVolume;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,6 +13,7 @@ import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.Destination;
 
 /** Runs rsync against one destination for one run of a service. Not thread-safe. */

@@ -21,11 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.volume.snapshot.VolumeIdentity;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.FileId;
+import sfo.ops.volume.snapshot.VolumeIdentity;
 
 /**
  * Keeps a copy of a volume's {@link StateFile}s in the run directory. Changes by the servers and the agent are saved to

@@ -10,11 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.volume.snapshot.VolumeIdentity;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
 import sfo.ops.volume.fs.ClaimFile;
 import sfo.ops.volume.fs.Mounts;
+import sfo.ops.volume.snapshot.VolumeIdentity;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.Claim;
 

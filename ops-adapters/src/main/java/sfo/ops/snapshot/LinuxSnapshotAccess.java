@@ -15,7 +15,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
 import sfo.ops.snapshot.files.Cancellation;
@@ -28,6 +27,7 @@ import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.SnapshotMounts;
 import sfo.ops.volume.fs.SubvolumeTree;
 import sfo.ops.volume.fs.Zfs;
+import sfo.ops.volume.snapshot.Snapshots;
 
 /** Accesses btrfs snapshots, ZFS snapshots and snapshot images on a Linux host. */
 public final class LinuxSnapshotAccess implements SnapshotAccess {

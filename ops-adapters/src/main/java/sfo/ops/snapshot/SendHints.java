@@ -14,7 +14,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
 import sfo.ops.snapshot.files.Cancellation;
@@ -23,6 +22,7 @@ import sfo.ops.snapshot.files.SendStreams;
 import sfo.ops.snapshot.files.Tree;
 import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.fs.SnapshotMounts;
+import sfo.ops.volume.snapshot.Snapshots;
 
 /** Asks btrfs or ZFS what has changed, by sending a temporary snapshot incrementally. */
 final class SendHints implements Hints {

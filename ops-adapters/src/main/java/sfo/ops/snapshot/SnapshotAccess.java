@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.Set;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.snapshot.files.Hints;
+import sfo.ops.volume.snapshot.Snapshots;
 
 /**
  * The snapshot operations that differ between a real host and an embedded one. In all methods, {@code root} is the

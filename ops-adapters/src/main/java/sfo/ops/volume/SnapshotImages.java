@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.volume.snapshot.Snapshots;
 import sfo.ops.exec.Durable;
+import sfo.ops.volume.snapshot.Snapshots;
 import sfo.protocol.model.Volume;
 
 /**

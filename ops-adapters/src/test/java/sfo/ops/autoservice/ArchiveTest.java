@@ -1,6 +1,5 @@
 package sfo.ops.autoservice;
 
-import sfo.ops.volume.snapshot.VolumeIdentity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -24,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.RunFiles;
+import sfo.ops.volume.snapshot.VolumeIdentity;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Kind;
 import sfo.protocol.model.AutoService.Selection;

@@ -1,7 +1,5 @@
 package sfo.ops.autoservice;
 
-import sfo.ops.volume.snapshot.Place;
-import sfo.ops.volume.snapshot.SnapshotVolume;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -10,6 +8,8 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.Destination;
 
 /** A directory that stands in for every volume. It has no snapshots, and its scrub runs until it is stopped. */

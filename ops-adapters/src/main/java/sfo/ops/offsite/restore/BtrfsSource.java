@@ -9,13 +9,13 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies.Check;
 import sfo.ops.api.SiteCopies.Copy;
+import sfo.ops.exec.Exec;
 import sfo.ops.offsite.RsyncCopy;
 import sfo.ops.offsite.ScratchDirectory;
+import sfo.ops.offsite.StateSecrets;
+import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.snapshot.SnapServices;
 import sfo.ops.volume.snapshot.SnapshotVolume;
-import sfo.ops.offsite.StateSecrets;
-import sfo.ops.exec.Exec;
-import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.protocol.model.Destination;
 
 /**

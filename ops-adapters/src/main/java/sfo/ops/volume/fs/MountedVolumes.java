@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.Exec;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.ops.volume.snapshot.Snapshots;
-import sfo.ops.exec.Durable;
-import sfo.ops.exec.Exec;
 
 /** Gives auto-services access to mounted file systems, including the native features of btrfs and ZFS. */
 public final class MountedVolumes implements Place {

@@ -10,10 +10,10 @@ import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ProgressWatch;
-import sfo.ops.volume.snapshot.ManifestProperties;
-import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
+import sfo.ops.volume.snapshot.ManifestProperties;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
 

@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 
 /**
  * A btrfs subvolume with the subvolumes nested in it. A plain snapshot has only an empty directory in place of each

@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.volume.snapshot.SnapServices;
 import sfo.ops.exec.Streaming;
 import sfo.ops.volume.fs.Zfs;
+import sfo.ops.volume.snapshot.SnapServices;
 
 /**
  * The versions (auto-snap snapshots) of a ZFS dataset. ZFS receives snapshots only in the order in which they were

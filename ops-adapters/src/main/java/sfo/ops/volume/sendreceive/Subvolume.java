@@ -19,13 +19,13 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.api.ServiceRuns.Seen;
-import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.ops.exec.Durable;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
 import sfo.ops.exec.Tools;
 import sfo.ops.volume.fs.FileSystems;
 import sfo.ops.volume.fs.SubvolumeTree;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 

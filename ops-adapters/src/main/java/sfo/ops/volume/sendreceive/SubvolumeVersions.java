@@ -19,11 +19,11 @@ import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.ProgressWatch;
-import sfo.ops.volume.snapshot.SnapServices;
-import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Streaming;
 import sfo.ops.volume.fs.SubvolumeTree;
+import sfo.ops.volume.snapshot.SnapServices;
+import sfo.ops.volume.snapshot.SnapshotVolume;
 
 /**
  * The versions (auto-snap snapshots) of a btrfs subvolume. A primary keeps them in the subvolume's {@code .snapshots}

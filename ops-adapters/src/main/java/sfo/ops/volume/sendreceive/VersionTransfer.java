@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.volume.snapshot.SnapServices;
 import sfo.ops.exec.Streaming;
+import sfo.ops.volume.snapshot.SnapServices;
 
 /**
  * Both ends of the exchange that gives a replica the primary's {@link Versions}. The exchange runs before a replication
