@@ -1,5 +1,7 @@
 package sfo.agent.rules.definition;
 
+import sfo.protocol.model.Expiry;
+import java.util.Set;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -116,15 +118,13 @@ public final class AutoRules {
     // --- runs
 
     /**
-     * Names a new snapshot, such as {@code nightly-2026-11-22T030000.000Z}. The name sorts after the existing ones even
-     * if the clock was set back, because retention and incremental sync rely on that order.
+     * Names a new snapshot, such as {@code nightly-2026-11-22T030000.000Z}. The name sorts after the existing ones even if the clock was set back a little, because retention relies on that order.
      *
      * @param names all existing snapshots, including those of other services
      */
     public static String snapshot(AutoService service, List<String> names, Instant at) {
         Instant last = names.stream()
-                .flatMap(name -> service.took(name).stream())
-                .max(Comparator.naturalOrder())
+                .flatMap(name -> service.took(name).stream()).filter(time -> !Expiry.isAhead(time, at)).max(Comparator.naturalOrder())
                 .orElse(Instant.MIN);
         return service.snapshotAt(last.isBefore(at) ? at : last.plusMillis(1));
     }
@@ -136,17 +136,17 @@ public final class AutoRules {
      */
     public static List<String> expired(AutoService service, List<String> names, Instant now) {
         Map<Instant, String> own = new TreeMap<>(Comparator.reverseOrder());
-        names.forEach(name -> service.took(name).ifPresent(at -> own.put(at, name)));
+        names.forEach(name -> service.took(name).filter(at -> !Expiry.isAhead(at, now)).ifPresent(at -> own.put(at, name)));
         int count = service.retention().equals(Retention.NONE)
                 ? 1
                 : service.retention().count();
         int days = service.retention().days();
-        List<String> gone = new ArrayList<>();
+        Set<Instant> aged = Expiry.olderThan(Duration.ofDays(days), own.keySet(), now); List<String> gone = new ArrayList<>();
         int younger = 0;
         for (Map.Entry<Instant, String> snapshot : own.entrySet()) {
             boolean beyond = count > 0 && younger >= count;
             boolean old =
-                    days > 0 && snapshot.getKey().plus(Duration.ofDays(days)).isBefore(now);
+                    days > 0 && aged.contains(snapshot.getKey());
             if (younger > 0 && (beyond || old)) {
                 gone.add(snapshot.getValue());
             }
@@ -185,7 +185,15 @@ public final class AutoRules {
     }
 
     /**
-     * Whether a file is selected for tiering.
+ * The time at which a tiering run measures the age of files. It is at most two scheduled runs after the previous
+ * reading of the clock, so that one wrong reading does not empty the volume.
+ */
+public static Instant tieringTime(AutoService service, Optional<Instant> previousRun, Instant now) {
+return Timetable.next(service.schedule(), service.zone(), previousRun.orElse(service.since()))
+.flatMap(due -> Timetable.next(service.schedule(), service.zone(), due)).filter(now::isAfter).orElse(now); }
+
+/**
+ * Whether a file is selected for tiering.
      *
      * @param path relative to the service's directory
      */
