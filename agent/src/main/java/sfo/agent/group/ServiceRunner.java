@@ -104,7 +104,7 @@ final class ServiceRunner {
         ServiceRun run = begun.last().orElseThrow();
         try {
             storeHistory(group.name(), service, begun);
-            ServiceHistory ended = begun.endedBy(outcome(group, service, run));
+            ServiceHistory ended = begun.endedBy(outcome(group, service, begun));
             Optional<String> unwritten = storeHistory(group.name(), service, ended);
             return new End(
                     unwritten.map(why -> begun.endedBy(unwritten(ended, why))).orElse(ended), false);
@@ -139,7 +139,7 @@ final class ServiceRunner {
                 run.text() + "; failed to record this run for the next active appliance: " + why);
     }
 
-    private ServiceRun outcome(GroupDefinition definition, AutoService service, ServiceRun run) throws TakenAway {
+    private ServiceRun outcome(GroupDefinition definition, AutoService service, ServiceHistory begun) throws TakenAway { ServiceRun run = begun.last().orElseThrow();
         String group = definition.name();
         try {
             if (!service.destination().isEmpty()) {
@@ -155,7 +155,7 @@ final class ServiceRunner {
                                     definition,
                                     service,
                                     Call.within(RSYNC_TIMEOUT).whileProgressing());
-                case TIER -> tier(group, service, run.started());
+                case TIER -> tier(group, service, AutoRules.tieringTime(service, begun.runs().stream().skip(1).map(ServiceRun::started).findFirst(), run.started()));
             };
             return new ServiceRun(self, run.started(), Optional.of(clock.instant()), Outcome.DONE, text);
         } catch (TakenAway e) {
@@ -234,18 +234,13 @@ final class ServiceRunner {
         List<String> here = AutoRules.own(service, host.snapshots(group, service, call));
         List<String> there = AutoRules.own(service, host.sent(group, service, call));
         Optional<String> since = AutoRules.common(service, here, there);
-        for (String old : here) {
-            if (!since.equals(Optional.of(old))) {
-                // Remove a snapshot that an interrupted run left behind.
-                host.removeSnapshot(group, service, old, call);
-            }
-        }
-        String name = AutoRules.snapshot(service, there, at);
-        List<String> remarks = host.sendRestorable(definition, service, name, since, call);
-        if (since.isPresent()) {
-            host.removeSnapshot(group, service, since.get(), call);
-        }
-        List<String> gone = AutoRules.expired(
+        // A failed run can leave the datasets of a copy at different snapshots. Each continues from its own.
+List<String> bases = since.isEmpty() ? List.of() : host.bases(group, service, since.get(), call);
+for (String old : here) { if (!bases.contains(old)) { host.removeSnapshot(group, service, old, call); } }
+String name = AutoRules.snapshot(service, there, at);
+List<String> remarks = host.sendRestorable(definition, service, name, since, call);
+for (String old : here) { if (bases.contains(old)) { host.removeSnapshot(group, service, old, call); } }
+List<String> gone = AutoRules.expired(
                 service, Stream.concat(there.stream(), Stream.of(name)).toList(), at);
         for (String old : gone) {
             host.removeSent(group, service, old, call);

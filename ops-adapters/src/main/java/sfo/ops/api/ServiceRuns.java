@@ -95,7 +95,14 @@ public interface ServiceRuns {
     /** The names of the complete snapshots at the destination of a sync that sends btrfs or ZFS streams. */
     List<String> sent(String group, AutoService service, Call call) throws HostException;
 
-    /** Sends a snapshot to the destination: incrementally from the common snapshot {@code since}, or else in full. */
+    /**
+ * The snapshots that the next send needs.
+ *
+ * @param since a snapshot that both the volume and the destination have
+ */
+default List<String> bases(String group, AutoService service, String since, Call call) throws HostException { return List.of(since); }
+
+/** Sends a snapshot to the destination: incrementally from the common snapshot {@code since}, or else in full. */
     void send(String group, AutoService service, String name, Optional<String> since, Call call) throws HostException;
 
     void removeSent(String group, AutoService service, String name, Call call) throws HostException;

@@ -427,7 +427,7 @@ public final class Zfs {
         return find("type", dataset, call).isPresent();
     }
 
-    /** The full names of the snapshots of a dataset and its descendants, parents first. */
+    /** The full names of the snapshots of a dataset and its descendants: parents first, and then oldest first. */
     public List<String> snapshots(String dataset, Call call) throws HostException {
         String all = need(call, "zfs", "list", "-H", "-r", "-t", "snapshot", "-o", "name", dataset);
         return all.lines()
