@@ -29,7 +29,17 @@ public interface VolumeSnapshots {
         }
     }
 
-    /** Reads an image on another appliance. */
+    /** Where the files go that a restore needs from another host. */
+interface Download {
+/** An empty directory that stands for the volume's root. */
+Path directory();
+
+Call call();
+
+/** Throws once the download must end. */
+void check() throws HostException; }
+
+/** Reads an image on another appliance. */
     @FunctionalInterface
     interface RemoteImage {
         SnapshotRequest.Chunk read(long offset) throws HostException;

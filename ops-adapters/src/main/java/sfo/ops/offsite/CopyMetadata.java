@@ -1,15 +1,10 @@
 package sfo.ops.offsite;
 
-import java.nio.file.Files;
+import java.util.stream.Stream;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -19,11 +14,9 @@ import sfo.protocol.model.Destination;
 
 /** Writes the {@code .sfo} directory of an rsync destination during one run. Not thread-safe. */
 final class CopyMetadata {
-    private static final String DELETED = ".sfo/deleted/";
-    private static final DateTimeFormatter STAMP =
-            DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HHmmss.SSS'Z'").withZone(ZoneOffset.UTC);
-    private static final String PROBE = "probe";
-    private static final String EXACT_TIMES = "--modify-window=-1";
+    
+private static final String PROBE = "probe";
+    
 
     private final Exec exec;
     private final Destination to;
@@ -43,12 +36,15 @@ final class CopyMetadata {
     }
 
     /** The local directory that {@link #publish} uploads. */
-    Path directory() {
+Path directory(RunHistory.Run run) throws HostException {
+RunFiles.folder(tree.resolve(run.directory()), "rwx------");
+return tree.resolve(run.directory()); }
+
+private Path directory() {
         return tree.resolve(RsyncCopy.META);
     }
 
-    private List<String> upload(String files, String... more) {
-        List<String> arguments = RsyncCopy.only(List.of(RsyncCopy.META + "/" + files));
+    private List<String> upload(String files, String... more) { List<String> arguments = RsyncCopy.only(List.of(files));
         arguments.addAll(List.of("--ignore-times", "--no-perms", "--no-owner", "--no-group", "--no-times"));
         arguments.addAll(List.of(more));
         arguments.addAll(List.of("--", tree + "/", to.text() + "/"));
@@ -62,23 +58,23 @@ final class CopyMetadata {
     void begin(CopyManifest unfinished, Call call) throws HostException {
         RunFiles.write(
                 directory().resolve(RsyncCopy.BEGUN), unfinished.takenAt().toString());
-        rsync.run(upload(RsyncCopy.BEGUN), call);
+        rsync.run(upload(RsyncCopy.META + "/" + RsyncCopy.BEGUN), call);
         writeManifest(unfinished, call, "--ignore-existing");
     }
 
-    void writeManifest(CopyManifest manifest, Call call, String... options) throws HostException {
+    private void writeManifest(CopyManifest manifest, Call call, String... options) throws HostException {
         RunFiles.write(directory().resolve(RsyncCopy.MANIFEST), manifest.text());
-        rsync.run(upload(RsyncCopy.MANIFEST, options), call);
+        rsync.run(upload(RsyncCopy.META + "/" + RsyncCopy.MANIFEST, options), call);
     }
 
-    /** Uploads the prepared files, and removes secrets that are no longer among them. */
-    void publish(Call call) throws HostException {
-        // A destination may refuse --delete, so it is used only when there is a stale secret to remove.
-        boolean stale =
-                marks.list(RsyncCopy.only(List.of(RsyncCopy.META + "/" + RsyncCopy.SECRETS + "/***")), call).stream()
-                        .anyMatch(path -> Files.notExists(tree.resolve(path)));
-        rsync.run(stale ? upload("***", "--delete") : upload("***"), call);
-    }
+/** Uploads the run's prepared files. */
+void publish(RunHistory.Run run, Call call) throws HostException { rsync.run(upload(run.directory() + "/***"), call); }
+
+/** Makes the run's state the newest. The state counts as complete only afterwards, so that the one before it cannot expire too early. */
+void complete(RunHistory.Run run, CopyManifest manifest, Call call) throws HostException {
+writeManifest(manifest, call);
+RunFiles.write(directory(run).resolve(RsyncCopy.MANIFEST), manifest.text());
+rsync.run(upload(run.directory() + "/" + RsyncCopy.MANIFEST), call); }
 
     /**
      * The rsync options that preserve file owners at the destination; empty if owners cannot be preserved. For an SSH
@@ -99,52 +95,29 @@ final class CopyMetadata {
         return Optional.of(List.of(RsyncCopy.FAKE_SUPER_OPTION));
     }
 
-    /**
-     * Returns the rsync option that compares modification times to the nanosecond, if the destination stores
-     * nanoseconds. Without it, rsync would miss a file that was written again within the same second.
-     */
-    List<String> timeOptions(Call call) throws HostException {
-        if (!probe(call, "--ignore-times").ok()) {
-            return List.of();
-        }
-        Exec.Output again = probe(call, "--dry-run", EXACT_TIMES, "-ii");
-        return again.ok() && again.out().lines().anyMatch(line -> line.startsWith(".f"))
-                ? List.of(EXACT_TIMES)
-                : List.of();
-    }
+
 
     /** Uploads an empty file that belongs to root. */
     private Exec.Output probe(Call call, String... options) throws HostException {
         String file = tree.resolve(PROBE).toString();
-        exec.need(call, "touch", "--date=@1000000000.123456789", file);
+        RunFiles.write(Path.of(file), "");
         List<String> arguments = new ArrayList<>(List.of(options));
         arguments.addAll(List.of("--numeric-ids", "--", file, to.text() + "/" + RsyncCopy.META + "/"));
         return rsync.attempt(arguments, "", call);
     }
 
-    /** Removes the expired files, and returns the options that keep what this run deletes or overwrites. */
-    List<String> keepDeleted(int days, Instant now, Call call) throws HostException {
-        String oldest = DELETED + STAMP.format(now.minus(Duration.ofDays(days)));
-        List<String> filter = RsyncCopy.only(List.of(DELETED + "*"));
-        filter.add(0, "--filter=-p /" + DELETED + "*/*");
-        List<String> expired = marks.list(filter, call).stream()
-                .filter(path ->
-                        path.matches(Pattern.quote(DELETED) + "[\\d-]{10}T[\\d.]{10}Z") && path.compareTo(oldest) < 0)
-                .map(path -> path + "/***")
-                .toList();
-        if (!expired.isEmpty()) {
-            List<String> options = RsyncCopy.only(expired);
-            options.add("--delete");
-            marks.upload(List.of(DELETED), options, call);
-        }
-        // Use an absolute path over SSH, because rrsync resolves a relative path against its own root.
-        String base = to.kind() == Destination.Kind.SSH
-                ? to.text().substring(to.text().indexOf('/')) + "/"
-                : "";
-        // --delay-updates protects the last copy from an interruption. It needs no extra space, because the old
-        // versions are kept anyway.
-        return days == 0
-                ? List.of()
-                : List.of("--delay-updates", "--backup", "--backup-dir=" + base + DELETED + STAMP.format(now));
-    }
+/** The options that move what a transfer deletes or overwrites into a directory of the destination. */
+List<String> retainingIn(String directory) {
+// Use an absolute path over SSH, because rrsync resolves a relative path against its own root.
+String base = to.kind() == Destination.Kind.SSH ? to.text().substring(to.text().indexOf('/')) + "/" : "";
+return List.of("--backup", "--backup-dir=" + base + directory); }
+
+/** Removes files and directories below {@code .sfo}. States go first, so that none is offered without its files. */
+void remove(List<String> paths, Call call) throws HostException {
+for (boolean states : List.of(true, false)) {
+List<String> some = paths.stream().filter(path -> path.startsWith(RunHistory.STATES) == states).toList();
+if (!some.isEmpty()) {
+List<String> options = RsyncCopy.only(some.stream().flatMap(path -> Stream.of(path, path + "/***")).toList());
+options.add("--delete");
+marks.upload(some.stream().map(path -> path.substring(0, path.lastIndexOf('/'))).distinct().toList(), options, call); } } }
 }

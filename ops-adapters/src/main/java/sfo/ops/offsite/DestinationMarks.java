@@ -79,7 +79,7 @@ final class DestinationMarks {
                 // Keep the directory private, because a restore copies its mode to the volume's own .sfo.
                 RunFiles.folder(tree.resolve(".sfo"), "rwx------");
                 for (String directory : directories) {
-                    Files.createDirectory(tree.resolve(directory));
+                    Files.createDirectories(tree.resolve(directory));
                 }
                 return rsync.run(
                         with(options, "--no-perms", "--no-owner", "--no-group", "--no-times", "--", tree + "/", target),

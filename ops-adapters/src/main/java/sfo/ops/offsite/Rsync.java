@@ -1,5 +1,6 @@
 package sfo.ops.offsite;
 
+import java.nio.file.Files;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,7 +18,13 @@ import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.Destination;
 
 /** Runs rsync against one destination for one run of a service. Not thread-safe. */
-final class Rsync {
+public final class Rsync {
+/** Some files were not transferred, and the others were. */
+static final class Incomplete extends HostException { private static final long serialVersionUID = 1L;
+
+Incomplete(String message) { super(message); } }
+
+
     private static final int PARTIAL = 23;
     private static final int VANISHED = 24;
     private static final int LONGEST_ERROR = 400;
@@ -31,7 +38,7 @@ final class Rsync {
     private final Exec exec;
     private final List<String> command =
             new ArrayList<>(List.of("rsync", "--archive", "--hard-links", "--one-file-system", "--timeout=300"));
-    private boolean fsync = true;
+    private final boolean overSsh; private boolean fsync = true;
 
     Rsync(Exec exec, Destination to, boolean keepsOwners) {
         this.exec = exec;
@@ -39,11 +46,19 @@ final class Rsync {
             command.addAll(List.of("--numeric-ids", "--acls", "--xattrs"));
         }
         if (to.kind() == Destination.Kind.DAEMON) {
-            command.add("--contimeout=15");
-        } else if (to.host().isPresent()) {
-            command.add("--rsh=" + String.join(" ", SnapshotVolume.SSH));
-        }
-    }
+            command.add("--contimeout=15"); }
+overSsh = to.kind() != Destination.Kind.DAEMON && to.host().isPresent(); }
+
+/**
+ * The start of each command. Commands with the same tag share one SSH login, which ends a few seconds after the last.
+ * Other tags get their own, because stopping a service kills the login that it has started.
+ */
+private List<String> command(Call call) {
+List<String> argv = new ArrayList<>(command);
+if (overSsh) {
+String shared = " -o ControlMaster=auto -o ControlPersist=10 -o ControlPath=/run/sfo-ssh-" + Integer.toHexString(call.tag().hashCode()) + "-%C";
+argv.add("--rsh=" + String.join(" ", SnapshotVolume.SSH) + (Files.isWritable(Path.of("/run")) ? shared : "")); }
+return argv; }
 
     /** Turns off rsync's fsync, for a caller that flushes the whole file system afterwards. */
     Rsync withoutFsync() {
@@ -67,7 +82,7 @@ final class Rsync {
      */
     void list(List<String> arguments, Path into, Call call) throws HostException {
         List<String> argv = new ArrayList<>(List.of("env", "TZ=UTC"));
-        argv.addAll(command);
+        argv.addAll(command(call));
         argv.addAll(List.of(
                 "--list-only",
                 "--no-one-file-system",
@@ -94,7 +109,7 @@ final class Rsync {
     /** Writes each file's line of {@link #list}, followed by its MD5, which the sending side computes. */
     void checksums(List<String> arguments, Path into, Call call) throws HostException {
         List<String> argv = new ArrayList<>(List.of("env", "TZ=UTC", "RSYNC_CHECKSUM_LIST=md5"));
-        argv.addAll(command);
+        argv.addAll(command(call));
         // Disable the timeout, because rsync sends nothing while it reads a large file.
         argv.addAll(List.of(
                 "--dry-run",
@@ -145,7 +160,8 @@ final class Rsync {
                         "--no-hard-links",
                         "--no-acls",
                         "--no-xattrs",
-                        "-ii",
+// rsync sends nothing while it computes the checksums of large files.
+"--timeout=0", "-ii",
                         "--out-format=%i|%n"),
                 from,
                 to,
@@ -161,9 +177,7 @@ final class Rsync {
         return attempt(arguments, files.stream().map(file -> "/" + file + "\0").collect(Collectors.joining()), call);
     }
 
-    Exec.Output attempt(List<String> arguments, String stdin, Call call) throws HostException {
-        List<String> argv = new ArrayList<>(command);
-        if (fsync) {
+    Exec.Output attempt(List<String> arguments, String stdin, Call call) throws HostException { List<String> argv = command(call); if (fsync) {
             argv.add("--fsync");
         }
         argv.addAll(arguments);
@@ -185,8 +199,8 @@ final class Rsync {
     /** Quotes only the end of the output, which may have a line for every file. */
     static HostException failure(String tool, Exec.Output output) {
         String text = (output.err().isBlank() ? output.out() : output.err()).strip();
-        return new HostException(tool + " exited with status " + output.exit() + ": "
-                + (text.length() > LONGEST_ERROR ? "…" + text.substring(text.length() - LONGEST_ERROR) : text));
+        String message = tool + " exited with status " + output.exit() + ": " + (text.length() > LONGEST_ERROR ? "…" + text.substring(text.length() - LONGEST_ERROR) : text);
+return output.exit() == PARTIAL ? new Incomplete(message) : new HostException(message);
     }
 
     /** Maps each itemized name to its update type and file type. */
@@ -199,19 +213,21 @@ final class Rsync {
         return items;
     }
 
-    private static String unescape(String name) {
+    /** A name that rsync has printed, as text. */
+public static String unescape(String name) {
         String bytes = new String(name.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
         return new String(unescapeBytes(bytes).getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
 
     /** Undoes rsync's octal escapes. In both the name and the result, each character represents one byte. */
-    static String unescapeBytes(String name) {
+    public static String unescapeBytes(String name) {
         return ESCAPE.matcher(name)
                 .replaceAll(octal -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(octal.group(1), 8))));
     }
 
-    /** The option that excludes a directory, given by its literal path from the root of the transfer. */
-    static String exclude(String directory) {
-        return "--exclude=/" + directory.replaceAll("[*?\\[\\\\]", "\\\\$0") + "/***";
-    }
+/** The option that excludes a directory, given by its literal path from the root of the transfer. */
+static String exclude(String directory) { return "--exclude=/" + literal(directory) + "/***"; }
+
+/** The pattern that matches only this path. */
+static String literal(String path) { return path.replaceAll("[*?\\[\\\\]", "[\\\\$0]"); }
 }

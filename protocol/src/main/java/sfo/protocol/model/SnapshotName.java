@@ -40,7 +40,14 @@ public record SnapshotName(String label, String kind, Instant takenAt) {
         }
     }
 
-    /** Whether an operator's command took the snapshot. */
+    /** A time as it appears in the names of snapshots and of a copy's states. */
+public static String stamp(Instant time) { return STAMP.format(time); }
+
+/** The reverse of {@link #stamp}; empty if the text has another form. */
+public static Optional<Instant> time(String stamp) {
+try { return Optional.of(STAMP.parse(stamp, Instant::from)); } catch (DateTimeParseException notATime) { return Optional.empty(); } }
+
+/** Whether an operator's command took the snapshot. */
     public static boolean isRequested(String id) {
         return parse(id).filter(name -> !name.kind.isEmpty()).isPresent();
     }

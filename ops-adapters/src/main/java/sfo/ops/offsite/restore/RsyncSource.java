@@ -1,155 +1,128 @@
 package sfo.ops.offsite.restore;
-
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Stream;
 import sfo.ops.api.Call;
-import sfo.ops.api.HostException;
-import sfo.ops.api.SiteCopies.Check;
-import sfo.ops.api.SiteCopies.Copy;
-import sfo.ops.exec.Exec;
-import sfo.ops.offsite.RsyncCopy;
-import sfo.ops.offsite.ScratchDirectory;
-import sfo.ops.offsite.StateSecrets;
-import sfo.ops.server.RunFiles;
-import sfo.ops.volume.snapshot.Place;
 import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
+import sfo.ops.exec.Exec;
+import sfo.ops.api.HostException;
+import java.util.List;
+import java.util.Map;
+import java.nio.file.Path;
+import sfo.ops.volume.snapshot.Place;
+import sfo.ops.offsite.RsyncCopy;
+import sfo.ops.server.RunFiles;
+import sfo.ops.offsite.ScratchDirectory;
+import sfo.ops.offsite.StateSecrets;
 import sfo.protocol.model.Volume;
+import java.util.ArrayList;
+import sfo.ops.snapshot.files.Cancellation;
+import java.io.IOException;
+import sfo.protocol.model.Invalid;
+import java.util.LinkedHashSet;
+import org.slf4j.LoggerFactory;
+import sfo.ops.offsite.RunHistory;
+import java.util.Set;
+import sfo.protocol.model.SnapshotName;
+import java.util.TreeMap;
+import sfo.ops.api.SiteCopies.Copy;
+import sfo.ops.api.SiteCopies.Check;
 
 /** A directory that rsync wrote. */
 record RsyncSource(Exec exec, Place place, String location) implements CopySource {
-    private static final String INTERRUPTED =
-            "its last sync is still running or was interrupted, so files may be missing or from different times";
+private RsyncCopy files() { return new RsyncCopy(exec, Destination.parse(location)); }
 
-    private RsyncCopy files() {
-        return new RsyncCopy(exec, Destination.parse(location));
-    }
+@Override public List<Copy> find(Call call) throws HostException {
+return files().manifest(RsyncCopy.META + "/" + RsyncCopy.MANIFEST, call).map(manifest -> new Copy(location, "", manifest)).stream().toList(); }
 
-    @Override
-    public List<Copy> find(Call call) throws HostException {
-        return files()
-                .manifest(RsyncCopy.META + "/" + RsyncCopy.MANIFEST, call)
-                .map(manifest -> new Copy(location, "", manifest))
-                .stream()
-                .toList();
-    }
+@Override public List<Copy> states(Call call) throws HostException {
+Set<Copy> states = new LinkedHashSet<>();
+try (ScratchDirectory scratch = ScratchDirectory.create()) {
+files().fetch(List.of(RunHistory.STATES + "*/" + RsyncCopy.MANIFEST), scratch.path(), call);
+for (Path run : RunFiles.list(scratch.path().resolve(RunHistory.STATES)).stream().sorted().toList()) {
+String text = RunFiles.read(run.resolve(RsyncCopy.MANIFEST));
+try { if (!text.isEmpty()) { states.add(new Copy(location, "", CopyManifest.parse(text))); } }
+catch (Invalid e) { LoggerFactory.getLogger(RsyncSource.class).warn("State {} of {} cannot be restored: {}", run.getFileName(), location, e.getMessage()); } } }
+states.addAll(find(call));
+return List.copyOf(states); }
 
-    @Override
-    public Check check(Copy copy, Call call) throws HostException {
-        CopyManifest manifest = copy.manifest();
-        if (!manifest.complete()) {
-            return new Check(List.of(INTERRUPTED), List.of());
-        }
-        try (ScratchDirectory scratch = ScratchDirectory.create()) {
-            List<String> damaged = fetchMetadata(copy, scratch.path(), call);
-            Path metadata = scratch.path().resolve(RsyncCopy.META);
-            Check files = damaged.isEmpty()
-                    ? checkFiles(manifest, metadata, call)
-                    : new Check(
-                            damaged.stream()
-                                    .map(file -> RsyncCopy.META + "/" + file + " is missing or damaged")
-                                    .toList(),
-                            List.of());
-            if (RunFiles.read(metadata.resolve(RsyncCopy.BEGUN))
-                    .equals(manifest.takenAt().toString())) {
-                return files;
-            }
-            return files.defects().isEmpty() && files.remarks().isEmpty()
-                    ? new Check(List.of(), List.of("a later sync did not finish, but has not replaced any file"))
-                    : new Check(
-                            Stream.concat(Stream.of(INTERRUPTED), files.defects().stream())
-                                    .toList(),
-                            files.remarks());
-        }
-    }
+/** The downloaded metadata files of one state. */
+private final class Opened implements AutoCloseable {
+private final ScratchDirectory scratch = ScratchDirectory.create();
+private final CopyManifest manifest;
+private final Call call;
+private final List<String> damaged = new ArrayList<>();
+private RunHistory history = new RunHistory(List.of(), List.of(), List.of());
+private List<String> retained = List.of();
+private String directory = RsyncCopy.META;
 
-    private Check checkFiles(CopyManifest manifest, Path metadata, Call call) throws HostException {
-        if (!manifest.checksums().containsKey(RsyncCopy.FILE_LIST)) {
-            return new Check(List.of(), List.of("it has no list of its files, so they were not checked"));
-        }
-        Path expected = metadata.resolve(RsyncCopy.FILE_LIST);
-        Path actual = metadata.resolveSibling("actual");
-        files().list(actual, call);
-        Optional<String> missing = onlyIn(expected, actual, call);
-        if (missing.isPresent()) {
-            return new Check(List.of("files are missing or were changed after the sync: " + missing.get()), List.of());
-        }
-        if (!manifest.checksums().containsKey(RsyncCopy.FILE_SUMS)) {
-            return new Check(List.of(), List.of("it has no checksums, so only names, sizes and times were checked"));
-        }
-        Path sums = metadata.resolve(RsyncCopy.FILE_SUMS);
-        files().listSums(actual, call);
-        Optional<String> corrupt = onlyIn(sums, actual, call);
-        return corrupt.isPresent()
-                ? new Check(List.of("files have the wrong checksum: " + corrupt.get()), List.of())
-                : new Check(
-                        List.of(),
-                        onlyIn(actual, sums, call)
-                                .map(files -> "it has files that the last sync did not copy, which are restored too: "
-                                        + files)
-                                .stream()
-                                .toList());
-    }
+Opened(Copy copy, Call call) throws HostException { this.manifest = copy.manifest(); this.call = call; }
 
-    /** Downloads the copy's metadata files. Discards those that do not match the manifest, and returns their names. */
-    private List<String> fetchMetadata(Copy copy, Path into, Call call) throws HostException {
-        files().fetch(List.of(RsyncCopy.META + "/***"), into, call);
-        Path directory = into.resolve(RsyncCopy.META);
-        Map<String, String> found = RsyncCopy.checksums(exec, directory, call);
-        List<String> damaged = copy.manifest().checksums().entrySet().stream()
-                .filter(file -> !file.getValue().equals(found.get(file.getKey())))
-                .map(Map.Entry::getKey)
-                .sorted()
-                .toList();
-        for (String file : damaged) {
-            RunFiles.delete(directory.resolve(file));
-        }
-        return damaged;
-    }
+boolean isListed() { return manifest.checksums().containsKey(RunHistory.LIST); }
 
-    /** Describes the entries of {@code list} that {@code other} lacks: the first five names, and the total. */
-    private Optional<String> onlyIn(Path list, Path other, Call call) throws HostException {
-        Exec.Output output = exec.pipe(
-                call,
-                List.of("comm", "-23", list.toString(), other.toString()),
-                List.of("sed", "-n", "1,5{s/\\t.*//;p};$="));
-        if (!output.ok()) {
-            throw new HostException(
-                    "cannot compare the lists of files: " + output.err().strip());
-        }
-        List<String> lines = output.out().lines().toList();
-        int last = lines.size() - 1;
-        return last < 0
-                ? Optional.empty()
-                : Optional.of(String.join(", ", lines.subList(0, last)) + " (" + lines.get(last) + " in all)");
-    }
+Path metadata() { return scratch.path().resolve(directory); }
 
-    @Override
-    public void restore(Copy copy, CopySource.Target target, Call call) throws HostException {
-        try (ScratchDirectory scratch = ScratchDirectory.create()) {
-            Path before = scratch.path().resolve("before");
-            Path after = scratch.path().resolve("after");
-            files().list(before, call);
-            files().download(target.directory(copy.manifest().directory()), target.options(), call);
-            files().list(after, call);
-            fetchMetadata(copy, scratch.path(), call);
-            Path secrets = scratch.path().resolve(RsyncCopy.META).resolve(RsyncCopy.SECRETS);
-            for (Volume volume : copy.manifest().group().volumes()) {
-                // If this volume is not part of the restored group, put its secrets on the group's first volume.
-                Volume home = target.group()
-                        .volume(volume.name())
-                        .orElse(target.group().volumes().get(0));
-                StateSecrets.copy(
-                        secrets.resolve(volume.name()),
-                        place.root(target.group().name(), home.name()).resolve(".sfo"));
-            }
-            if (onlyIn(before, after, call).isPresent() || !find(call).equals(List.of(copy))) {
-                throw new HostException(
-                        "a sync has written to " + location + " during the restore; disable that service");
-            }
-        }
-    }
+/** Downloads the files, and discards those that do not match the manifest. */
+void fetch() throws HostException {
+history = RunHistory.read(exec, files().at(), call);
+if (isListed()) {
+RunHistory.Run run = history.takenAt(manifest.takenAt()).orElseThrow(() -> new HostException(location + " no longer has the state of " + SnapshotName.stamp(manifest.takenAt())));
+directory = run.directory();
+retained = history.retainedAfter(run); }
+files().fetch(List.of(directory + "/***"), scratch.path(), call);
+Map<String, String> found = RsyncCopy.checksums(exec, metadata(), call);
+for (Map.Entry<String, String> file : new TreeMap<>(manifest.checksums()).entrySet()) {
+if (!file.getValue().equals(found.get(file.getKey()))) { damaged.add(file.getKey()); RunFiles.delete(metadata().resolve(file.getKey())); } } }
+
+StoredState state(String path) throws IOException, HostException {
+if (damaged.contains(RunHistory.LIST)) { throw new HostException(directory + "/" + RunHistory.LIST + " is missing or damaged; choose another state with --at"); }
+return new StoredState(files(), metadata().resolve(RunHistory.LIST), retained, path, scratch.path().resolve("state"), call); }
+
+/** Throws if a sync has begun meanwhile, which may have moved or replaced files that were still to be read. */
+void requireUndisturbed(String begun) throws HostException {
+files().fetch(List.of(RsyncCopy.META + "/" + RsyncCopy.BEGUN), scratch.path(), call);
+RunHistory now = RunHistory.read(exec, files().at(), call);
+if (!Set.copyOf(now.paths()).equals(Set.copyOf(history.paths())) || !begun().equals(begun)) {
+throw new HostException("a sync has written to " + location + " during the restore; disable that service"); } }
+
+String begun() throws HostException { return isListed() ? "" : RunFiles.read(metadata().resolve(RsyncCopy.BEGUN)); }
+
+@Override public void close() throws HostException { scratch.close(); } }
+
+@Override public Check check(Copy copy, Call call) throws HostException {
+try (Opened opened = new Opened(copy, call)) {
+opened.fetch();
+// A service that no longer copies secrets removes those of its earlier states.
+boolean withdrawn = opened.isListed() && !opened.history.paths().contains(opened.directory + "/" + RsyncCopy.SECRETS);
+List<String> damaged = opened.damaged.stream().filter(file -> !(withdrawn && file.startsWith(RsyncCopy.SECRETS))).map(file -> opened.directory + "/" + file + " is missing or damaged").toList();
+if (!damaged.isEmpty()) { return new Check(damaged, List.of()); }
+return opened.isListed() ? new Check(opened.state("").damage().stream().toList(), opened.damaged.isEmpty() ? List.of() : List.of("the passwords and other secrets of this state were removed"))
+: new UnlistedCopy(files()).check(copy.manifest(), opened.metadata(), call);
+} catch (IOException e) { throw new HostException("cannot check " + location + ": " + e, e); } }
+
+@Override public void restore(Copy copy, CopySource.Target target, Call call) throws HostException {
+try (Opened opened = new Opened(copy, call)) {
+opened.fetch();
+String begun = opened.begun();
+Path directory = target.directory(copy.manifest().directory());
+if (opened.isListed()) { opened.state("").writeTo(directory, target.resumes(), target.cancellation()); }
+else { files().download(directory, target.options(), call); }
+for (Volume volume : copy.manifest().group().volumes()) {
+// If this volume is not part of the restored group, put its secrets on the group's first volume.
+Volume home = target.group().volume(volume.name()).orElse(target.group().volumes().get(0));
+StateSecrets.copy(opened.metadata().resolve(RsyncCopy.SECRETS).resolve(volume.name()), place.root(target.group().name(), home.name()).resolve(".sfo")); }
+opened.requireUndisturbed(begun);
+} catch (IOException e) { throw new HostException("cannot restore from " + location + ": " + e, e); } }
+
+@Override public void fetch(Copy copy, String path, Path into, boolean acceptLoss, Cancellation cancellation, Call call) throws HostException {
+try (Opened opened = new Opened(copy, call)) {
+opened.fetch();
+String begun = opened.begun();
+if (opened.isListed()) {
+StoredState state = opened.state(path);
+requireWhole(acceptLoss ? List.of() : state.damage().stream().toList());
+if (state.hasPath()) { state.writeTo(into, false, cancellation); }
+} else {
+requireWhole(acceptLoss ? List.of() : check(copy, call).defects());
+files().download(into, RsyncCopy.onlyBelow(path), call); }
+opened.requireUndisturbed(begun);
+} catch (IOException e) { throw new HostException("cannot read from " + location + ": " + e, e); } }
 }

@@ -1,5 +1,6 @@
 package sfo.ops.offsite.restore;
 
+import sfo.ops.api.VolumeSnapshots;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -45,14 +46,28 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
     }
 
     @Override
-    public List<SiteCopies.Copy> find(String group, String location, Call call) throws HostException {
+    public List<SiteCopies.Copy> find(String group, String location, Call call) throws HostException { return find(group, location, false, call); }
+
+@Override public List<SiteCopies.Copy> states(String group, String location, Call call) throws HostException { return find(group, location, true, call); }
+
+@Override public void fetch(SiteCopies.Copy copy, String path, boolean acceptLoss, VolumeSnapshots.Download download) throws HostException {
+String top = copy.manifest().directory();
+source(copy.location()).fetch(copy, Path.of("/", top).relativize(Path.of("/", path)).toString(), CopySource.Target.directory(download.directory(), top), acceptLoss, download::check, download.call()); }
+
+/** Advice for an operator who has named a directory inside a copy. */
+private Optional<String> enclosingCopy(String location, Call call) {
+String parent = location.replaceFirst("/[^/]+/?$", "");
+try { return source(parent).find(call).stream().findAny().map(any -> location + " is a directory inside a copy. Name the copy itself: --from " + parent); }
+catch (HostException | Invalid none) { return Optional.empty(); } }
+
+private List<SiteCopies.Copy> find(String group, String location, boolean earlier, Call call) throws HostException {
         if (!VolumeServices.lacks().isEmpty()) {
             throw new HostException("this appliance lacks " + String.join(", ", VolumeServices.lacks()));
         }
         CopySource source = source(location);
         List<SiteCopies.Copy> all;
         try {
-            all = source.find(call);
+            all = earlier ? source.states(call) : source.find(call);
         } catch (Invalid e) {
             throw new HostException(
                     "the manifest of " + location + " is unusable: " + e.getMessage() + ". " + BY_HAND, e);
@@ -60,9 +75,7 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
             throw new HostException("cannot read " + location + ": " + e.getMessage(), e);
         }
         if (all.isEmpty()) {
-            throw new HostException(location
-                    + " has no copy with a group's definition. It is not the destination of a sync, its first sync did not finish, or release 0.2.0 or earlier wrote it. If the old group still runs, upgrade it and run the sync again. "
-                    + BY_HAND);
+            throw new HostException(enclosingCopy(location, call).orElse(location + " has no copy with a group's definition. It is not the destination of a sync, its first sync did not finish, or release 0.2.0 or earlier wrote it. If the old group still runs, upgrade it and run the sync again. " + BY_HAND));
         }
         List<SiteCopies.Copy> own = all.stream()
                 .filter(copy -> copy.manifest().group().name().equals(group))
@@ -145,16 +158,15 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
         }
         List<String> digests =
                 copies.stream().map(copy -> copy.manifest().digest()).toList();
-        if (content == SiteCopies.Content.COPIED
-                && RestoreMark.read(root).orElseThrow().copies().equals(digests)) {
+        boolean resumes = RestoreMark.read(root).orElseThrow().copies().equals(digests);
+if (content == SiteCopies.Content.COPIED && resumes) {
             return;
         }
         String origin = origin(volume.name(), copies);
         mark(group.name(), volume.name(), new RestoreMark(origin, digests, SiteCopies.Content.COPYING));
-        // --delete removes what an interrupted attempt left: temporary files, and files from an older copy.
-        List<String> options = List.of("--delete-before", "--filter=P /lost+found", "--filter=P /data");
-        for (SiteCopies.Copy copy : copies) {
-            source(copy.location()).restore(copy, new CopySource.Target(group, volume, root, options), call);
+        
+for (SiteCopies.Copy copy : copies) {
+            source(copy.location()).restore(copy, new CopySource.Target(group, volume, root, resumes, () -> running.requireNotStopping(group.name())), call);
         }
         for (Volume each : group.volumes()) {
             exec.need(

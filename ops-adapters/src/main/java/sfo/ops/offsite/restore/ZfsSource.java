@@ -1,5 +1,8 @@
 package sfo.ops.offsite.restore;
 
+import sfo.protocol.model.Target;
+import sfo.ops.snapshot.files.Cancellation;
+import java.util.TreeMap;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,17 +46,32 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
         return CopySource.newestFirst(new PoolVolume(exec, there(), dataset(), Path.of("/")).names(call));
     }
 
-    /** Finds the newest snapshot that has a manifest. A sync adds the manifest only after all datasets have arrived. */
-    @Override
-    public List<Copy> find(Call call) throws HostException {
-        for (String snapshot : snapshots(call)) {
-            Optional<String> manifest = new ManifestProperties(there()::need, dataset() + "@" + snapshot).read(call);
-            if (manifest.isPresent()) {
-                return List.of(new Copy(location, snapshot, CopyManifest.parse(manifest.get())));
-            }
-        }
-        return List.of();
-    }
+/** Finds the newest snapshot that has a manifest. A sync adds the manifest only after all datasets have arrived. */
+@Override
+public List<Copy> find(Call call) throws HostException { return newest(1, call); }
+
+@Override public List<Copy> states(Call call) throws HostException { return newest(Integer.MAX_VALUE, call); }
+
+private List<Copy> newest(int most, Call call) throws HostException {
+List<Copy> copies = new ArrayList<>();
+for (String snapshot : snapshots(call)) {
+if (copies.size() < most) {
+new ManifestProperties(there()::need, dataset() + "@" + snapshot).read(call).ifPresent(manifest -> copies.add(0, new Copy(location, snapshot, CopyManifest.parse(manifest)))); } }
+return copies; }
+
+/** Reads each dataset that has a part of the path through a temporary clone, so that only that part is transferred. */
+@Override public void fetch(Copy copy, String path, Path into, boolean acceptLoss, Cancellation cancellation, Call call) throws HostException {
+requireWhole(acceptLoss ? List.of() : check(copy, call).defects());
+ReadingClone.removeStale(there(), dataset(), call); Map<String, String> byDirectory = new TreeMap<>(Map.of("", dataset()));
+for (String child : children(copy, call)) {
+Optional.ofNullable(copy.manifest().datasets().get(child)).ifPresent(directory -> byDirectory.put(directory, dataset() + "/" + child)); }
+for (Map.Entry<String, String> part : byDirectory.entrySet()) {
+String directory = part.getKey();
+boolean above = directory.isEmpty() || path.startsWith(directory + "/");
+if (above || path.isEmpty() || (directory + "/").startsWith(path + "/")) {
+try (ReadingClone clone = new ReadingClone(there(), Destination.parse(location))) {
+String within = above ? path.substring(directory.isEmpty() ? 0 : directory.length() + 1) : "";
+new RsyncCopy(exec, clone.mount(part.getValue() + "@" + copy.snapshot(), call)).download(Target.directory(into, directory), RsyncCopy.onlyBelow(within), call); } } } }
 
     /** The child datasets that have the snapshot, relative to the copy, parents first. */
     private List<String> children(Copy copy, Call call) throws HostException {
@@ -68,9 +86,7 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
     public Check check(Copy copy, Call call) throws HostException {
         List<String> children = children(copy, call);
         List<String> remarks = new ArrayList<>();
-        snapshots(call).stream()
-                .limit(1)
-                .filter(newest -> !newest.equals(copy.snapshot()))
+        List<Copy> complete = find(call); snapshots(call).stream().limit(1).filter(newest -> complete.contains(copy) && !newest.equals(copy.snapshot()))
                 .forEach(newest -> remarks.add("the later snapshot " + newest + " is incomplete, and is not used"));
         children.stream()
                 .filter(child -> !copy.manifest().datasets().containsKey(child))
@@ -201,7 +217,7 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
         }
         RunFiles.delete(from.resolve(".sfo")); // The hard links in .sfo would keep the LUNs' space in use.
         new LargeFiles(exec, from, target.directory(path)).moveContents(call);
-        List<String> options = new ArrayList<>(target.options());
+        List<String> options = new ArrayList<>(CopySource.Target.PRUNING);
         options.addAll(List.of("--remove-source-files", "--no-inc-recursive"));
 
         new RsyncCopy(exec, Destination.parse(from.toString())).download(target.directory(path), options, call);

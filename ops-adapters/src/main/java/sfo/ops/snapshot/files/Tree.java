@@ -56,7 +56,7 @@ public record Tree(Path root) {
     }
 
     /** The bytes of an absolute path, with a final zero. */
-    static byte[] terminated(Path path) {
+    public static byte[] terminated(Path path) {
         String escaped = NOWHERE.at(path)
                 .toUri()
                 .getRawPath()

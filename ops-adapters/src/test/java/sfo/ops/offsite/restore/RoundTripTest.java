@@ -148,26 +148,22 @@ class RoundTripTest extends Sandbox {
         assertThat(sh("cd vault/copy/.sfo/deleted/*/data; cat file hard").lines())
                 .containsExactly("one", "one");
         assertThat(sh("find vault -name passdb.tdb")).isEmpty();
-        sh("rm old/data/file; cd vault/copy/.sfo/deleted; mv * 2020-01-01T000000.000Z; mkdir 1-mine");
-        sync("old", service(to + vault));
-        assertThat(sh("cd vault/copy/.sfo/deleted; rmdir 1-mine; cat */data/*").strip())
-                .isEqualTo("encrypted");
+        assertThat(restores.states("g1", vault, call())).hasSize(3);
+sh("rm old/data/file; mkdir vault/copy/.sfo/deleted/1-mine");
+sync("old", service(to + vault).withCopyOptions(Optional.of(0), Optional.empty()));
+assertThat(sh("ls vault/copy/.sfo/deleted").strip()).isEqualTo("1-mine");
+assertThat(restores.states("g1", vault, call())).isEqualTo(find(vault));
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "rm data/file",
-                "rmdir data/empty",
-                "rm data/link",
-                "truncate -s 1M luns/vm",
-                "touch -d 2020-01-01 data/file",
-                "echo >.sfo/copy/files"
-            })
-    void findsDamage(String damage) throws HostException {
+                "rm data/file", "truncate -s 1M luns/vm", "rm data/Büro", "rm .sfo/states/*/list.gz"
+})
+    void findsDamage(String damage) throws HostException { sh("echo one >old/data/Büro");
         sync("old", service(vault));
         sh("cd vault/copy; " + damage);
-        assertThat(defects()).singleElement().asString().contains(damage.replaceFirst(".*[ >]", ""));
+        assertThat(defects()).singleElement().asString().contains(damage.replaceFirst(".*[ *]", ""));
     }
 
     @Test
@@ -176,10 +172,9 @@ class RoundTripTest extends Sandbox {
         failing = "--stats";
         assertThatThrownBy(() -> sync("old", service(vault))).isInstanceOf(HostException.class);
         assertThat(defects()).isEmpty();
-        sh("echo second >old/data/file");
-        failing = "--checksum";
-        assertThatThrownBy(() -> sync("old", service(vault))).isInstanceOf(HostException.class);
-        assertThat(defects()).first().asString().contains("interrupted");
+        sh("echo second >old/data/file"); failing = "sha256sum"; assertThatThrownBy(() -> sync("old", service(vault))).isInstanceOf(HostException.class); failing = "nothing";
+        assertThat(defects()).isEmpty();
+assertThatThrownBy(() -> find(vault + "/data")).hasMessageEndingWith("--from " + vault);
         assertThatThrownBy(() -> restores.find("g2", vault, call())).hasMessageContaining("sfo restore g1");
         sh("sed -i s/true/false/ vault/copy/.sfo/copy/manifest.json");
         assertThatThrownBy(() -> find(vault)).hasMessageContaining("checksum");
@@ -188,11 +183,11 @@ class RoundTripTest extends Sandbox {
     }
 
     @Test
-    void namesOwnersThatAnExistingDestinationDrops() throws HostException {
+    void restoresOwnersThatAnExistingDestinationDrops() throws HostException {
         sync("old", service(vault));
         sh("chown -hR 34:34 vault/copy");
         assertThat(sync("old", service("backup@vault:" + vault))).contains("owners");
-        assertThat(find(vault).get(0).manifest().owners()).isFalse();
+        restores.restore(group, TANK, find(vault), call()); assertThat(sh("stat -c %u new/data/file").strip()).isEqualTo("1234");
     }
 
     @Test
@@ -225,10 +220,10 @@ class RoundTripTest extends Sandbox {
     }
 
     @Test
-    void copiesASecondWriteWithinTheSameSecond() throws HostException {
+    void copiesAWriteThatKeepsSizeAndTime() throws HostException {
         long second = Instant.now().getEpochSecond();
         for (int version = 1; version <= 2; version++) {
-            sh("echo %d >old/data/file; touch -d @%d.%1$d old/data/file".formatted(version, second));
+            sh("echo %d >old/data/file; touch -d @%d old/data/file".formatted(version, second));
             sync("old", service(vault));
         }
         assertThat(Path.of(vault, "data/file")).hasContent("2");
@@ -252,7 +247,7 @@ class RoundTripTest extends Sandbox {
     @Test
     void followsNoLinkOutOfTheVolume() {
         sh("ln -s ../old new/link");
-        CopySource.Target target = new CopySource.Target(group, TANK, dir.resolve("new"), List.of());
+        CopySource.Target target = new CopySource.Target(group, TANK, dir.resolve("new"), false, () -> {});
         for (String path : List.of("link/data", "./.sfo")) {
             assertThatThrownBy(() -> target.directory(path)).isInstanceOf(HostException.class);
         }
