@@ -19,6 +19,7 @@ import sfo.agent.runtime.Part;
 import sfo.agent.startup.StartRefused;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.peer.ForwardedCommand;
+import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.RemoteCommand;
 import sfo.protocol.peer.SnapshotRequest;
 
@@ -57,6 +58,16 @@ public final class ControlPart implements Part {
                 new PeerEndpoint<>(
                         SnapshotRequest.PATH,
                         SnapshotRequest.class,
+                        (caller, request) -> awaitingStart(supplier)
+                                .get()
+                                .snapshots()
+                                .answer(caller, request)
+                                .toCompletableFuture()
+                                .orTimeout(12, TimeUnit.SECONDS)
+                                .join()),
+                new PeerEndpoint<>(
+                        ImagePartRequest.PATH,
+                        ImagePartRequest.class,
                         (caller, request) -> awaitingStart(supplier)
                                 .get()
                                 .snapshots()

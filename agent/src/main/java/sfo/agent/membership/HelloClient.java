@@ -7,6 +7,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Map;
@@ -86,8 +87,11 @@ public final class HelloClient implements AutoCloseable {
                 .timeout(LONGEST)
                 .POST(HttpRequest.BodyPublishers.ofByteArray(Json.bytes(request)))
                 .build();
-        return http.sendAsync(post, HttpResponse.BodyHandlers.ofString())
-                .thenApply(answer -> Json.read(body(peer, path, answer), result))
+        return http.sendAsync(post, HttpResponse.BodyHandlers.ofByteArray())
+                .thenApply(answer -> body(peer, path, answer))
+                .thenApply(body -> result == byte[].class
+                        ? result.cast(body)
+                        : Json.read(new String(body, StandardCharsets.UTF_8), result))
                 .orTimeout(RESULT.toSeconds(), TimeUnit.SECONDS);
     }
 
@@ -106,7 +110,7 @@ public final class HelloClient implements AutoCloseable {
                 : Objects.requireNonNullElse(cause.getMessage(), cause.toString());
     }
 
-    private static String body(Settings.Peer peer, String path, HttpResponse<String> answer) {
+    private static byte[] body(Settings.Peer peer, String path, HttpResponse<byte[]> answer) {
         try {
             String certified = Tls.commonName(
                     (X509Certificate) answer.sslSession().orElseThrow().getPeerCertificates()[0]);

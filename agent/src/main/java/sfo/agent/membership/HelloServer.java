@@ -26,6 +26,7 @@ import org.slf4j.LoggerFactory;
 import sfo.agent.startup.HttpLimits;
 import sfo.agent.tls.Tls;
 import sfo.protocol.json.Json;
+import sfo.protocol.peer.Ciphers;
 import sfo.protocol.peer.Hello;
 
 /**
@@ -67,6 +68,7 @@ public final class HelloServer implements AutoCloseable {
                 SSLParameters both = getSSLContext().getDefaultSSLParameters();
                 both.setProtocols(new String[] {"TLSv1.3"});
                 both.setNeedClientAuth(true);
+                both.setCipherSuites(Ciphers.fastestFirst(both.getCipherSuites()));
                 parameters.setSSLParameters(both);
             }
         });
@@ -132,7 +134,8 @@ public final class HelloServer implements AutoCloseable {
         exchange.getResponseHeaders().set("Content-Type", "application/json");
         exchange.sendResponseHeaders(200, 0);
         exchange.getResponseBody().flush();
-        exchange.getResponseBody().write(Json.bytes(work.get()));
+        Object result = work.get();
+        exchange.getResponseBody().write(result instanceof byte[] raw ? raw : Json.bytes(result));
     }
 
     private static void answer(HttpExchange exchange, Supplier<Hello> self) throws IOException {

@@ -8,7 +8,7 @@ import sfo.protocol.json.Json;
 /**
  * A JSON endpoint on the hello port, for callers that have a member certificate.
  *
- * @param handler receives the name from the caller's certificate, and the request. It may block for a few seconds.
+ * @param handler receives the name from the caller's certificate, and the request. It may block for a few seconds. A result of type {@code byte[]} is sent as it is.
  */
 public record PeerEndpoint<Q>(String path, Class<Q> request, BiFunction<String, Q, Object> handler, int maxBytes) {
     /** Uses the default size limit, which suits small requests. */

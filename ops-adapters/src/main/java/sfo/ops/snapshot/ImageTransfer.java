@@ -15,7 +15,7 @@ import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.SplitBrainCopy;
 import sfo.protocol.peer.SnapshotRequest;
 
-/** The sending and receiving sides of copying a snapshot image between appliances. Holes are not sent. */
+/** The sending and receiving sides of copying a snapshot image between appliances. Holes are not sent. The chunks are for agents without {@link ImageParts}. */
 final class ImageTransfer {
     private static final int CHUNK = 512 << 10;
 
@@ -31,14 +31,18 @@ final class ImageTransfer {
         }
     }
 
-    static void fetch(SnapshotImages images, String id, VolumeSnapshots.RemoteImage remote, Cancellation cancellation)
-            throws IOException, HostException {
+    /** Writes an image to a file that does not exist yet. */
+    interface Receiver {
+        void writeTo(Path file) throws IOException, HostException;
+    }
+
+    static void fetch(SnapshotImages images, String id, Receiver receiver) throws IOException, HostException {
         Path unfinished = images.file(id + SplitBrainCopy.UNFINISHED);
         Files.createDirectories(images.folder());
         Files.deleteIfExists(unfinished);
         images.needRoom();
         try {
-            receive(unfinished, remote, cancellation);
+            receiver.writeTo(unfinished);
             Durable.sync(unfinished);
             Files.move(unfinished, images.file(id));
             Durable.sync(images.folder());

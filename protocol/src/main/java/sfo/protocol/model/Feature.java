@@ -65,7 +65,9 @@ public enum Feature {
     /** The agent accepts a LUN that {@linkplain Lun#needsImportSupport has the number 0 or another server's serial}. */
     IMPORTED_LUNS,
     /** The agent stores and applies {@link ServerSettings#unmodified}. */
-    UNMODIFIED_SERVERS;
+    UNMODIFIED_SERVERS,
+    /** The agent sends a snapshot image, or one path in it, as a tar archive. */
+    IMAGE_PARTS;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

@@ -1,5 +1,6 @@
 package sfo.protocol.peer;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -9,9 +10,21 @@ import sfo.protocol.control.SnapshotView;
  * A request about the snapshots that another member has.
  *
  * @param offset where in an image to continue reading
+ * @param details whether a list includes sizes and the paths of undo snapshots, which take time to find
  */
-public record SnapshotRequest(Verb verb, String group, String volume, String id, long offset) {
+public record SnapshotRequest(
+        Verb verb,
+        String group,
+        String volume,
+        String id,
+        long offset,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean details) {
     public static final String PATH = "/snapshots";
+
+    /** The constructor of version 0.3.0, kept for compatibility. */
+    public SnapshotRequest(Verb verb, String group, String volume, String id, long offset) {
+        this(verb, group, volume, id, offset, false);
+    }
 
     public SnapshotRequest {
         Objects.requireNonNull(verb, "verb");

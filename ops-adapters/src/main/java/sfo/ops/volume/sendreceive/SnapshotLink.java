@@ -18,6 +18,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Streaming;
 import sfo.protocol.model.Target;
+import sfo.protocol.peer.Ciphers;
 
 /**
  * The mutual TLS connection over which a primary sends one snapshot. The stream is sent in length-prefixed chunks. A
@@ -85,6 +86,7 @@ final class SnapshotLink implements AutoCloseable {
                 .createSocket(wire, wire.getInetAddress().getHostAddress(), wire.getPort(), true);
         secured.setUseClientMode(client);
         secured.setNeedClientAuth(!client);
+        secured.setEnabledCipherSuites(Ciphers.fastestFirst(secured.getEnabledCipherSuites()));
         wire.setSoTimeout(CONNECTS_MILLIS);
         secured.startHandshake();
         wire.setSoTimeout((int) SILENCE.toMillis());

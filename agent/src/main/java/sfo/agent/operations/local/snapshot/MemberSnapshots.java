@@ -1,7 +1,10 @@
 package sfo.agent.operations.local.snapshot;
 
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -21,6 +24,7 @@ import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
+import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.SnapshotRequest;
 
 /** Sends snapshot requests to other members, and answers their requests. Its methods block. */
@@ -28,6 +32,10 @@ record MemberSnapshots(GroupsPart part, GroupAccess access, LocalPeers peers) {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
     SnapshotOperations.Listing list(GroupDefinition group, String volume) {
+        return list(group, volume, false);
+    }
+
+    SnapshotOperations.Listing list(GroupDefinition group, String volume, boolean details) {
         String active = access.snapshot(group.name()).join().state().claim().appliance();
         boolean images = group.volume(volume)
                 .filter(found -> !AutoRules.hasChecksums(found) && found.hasManagedMirror())
@@ -40,7 +48,9 @@ record MemberSnapshots(GroupsPart part, GroupAccess access, LocalPeers peers) {
                 if (silent.contains(member)) {
                     throw new HostException(member + " is not responding");
                 }
-                found.addAll(ask(member, new SnapshotRequest(SnapshotRequest.Verb.LIST, group.name(), volume, "", 0))
+                found.addAll(ask(
+                                member,
+                                new SnapshotRequest(SnapshotRequest.Verb.LIST, group.name(), volume, "", 0, details))
                         .snapshots());
             } catch (HostException e) {
                 missing.add(ReasonCode.SNAPSHOTS_UNKNOWN.warns(
@@ -74,22 +84,70 @@ record MemberSnapshots(GroupsPart part, GroupAccess access, LocalPeers peers) {
         }
     }
 
+    /** Reads an archive of another member's image, or of a path in it. */
+    VolumeSnapshots.RemoteParts parts(SnapshotView image, String path) {
+        String member = image.appliance().orElseThrow();
+        return offset -> {
+            byte[] reply;
+            try {
+                reply = peers.post(
+                                member,
+                                ImagePartRequest.PATH,
+                                new ImagePartRequest(image.group(), image.volume(), image.id(), path, offset),
+                                byte[].class)
+                        .join();
+            } catch (CompletionException e) {
+                throw new HostException(member + ": " + HelloClient.describe(e), e);
+            }
+            if (reply.length == 0) {
+                throw new HostException(member + " did not send the next part of " + image.name() + " in time");
+            }
+            if (reply[0] != ImagePartRequest.DATA) {
+                throw new HostException(member + ": " + new String(reply, 1, reply.length - 1, StandardCharsets.UTF_8));
+            }
+            return Arrays.copyOfRange(reply, 1, reply.length);
+        };
+    }
+
+    /** @param mustBeActive whether only the active appliance may ask */
+    private Volume sharedVolume(String caller, String group, String volume, boolean mustBeActive) throws HostException {
+        Optional<GroupState> state = access.names().join().contains(group)
+                ? Optional.of(access.snapshot(group).join().state())
+                : Optional.empty();
+        Volume found = state.flatMap(GroupState::definition)
+                .filter(definition -> definition.voters().contains(caller))
+                .flatMap(definition -> definition.volume(volume))
+                .orElseThrow(() -> new HostException("it shares no such volume with " + caller));
+        if (mustBeActive && !state.orElseThrow().claim().appliance().equals(caller)) {
+            throw new HostException("only the active appliance may read or destroy its images");
+        }
+        return found;
+    }
+
+    byte[] answer(String caller, ImagePartRequest request) {
+        try {
+            sharedVolume(caller, request.group(), request.volume(), true);
+            return framed(ImagePartRequest.DATA, part.host().snapshots().readPart(request));
+        } catch (HostException e) {
+            return framed(ImagePartRequest.ERROR, String.valueOf(e.getMessage()).getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    private static byte[] framed(byte kind, byte[] content) {
+        return ByteBuffer.allocate(1 + content.length).put(kind).put(content).array();
+    }
+
     SnapshotRequest.Reply answer(String caller, SnapshotRequest request) {
         String group = request.group();
         try {
-            Optional<GroupState> state = access.names().join().contains(group)
-                    ? Optional.of(access.snapshot(group).join().state())
-                    : Optional.empty();
-            Volume volume = state.flatMap(GroupState::definition)
-                    .filter(definition -> definition.voters().contains(caller))
-                    .flatMap(definition -> definition.volume(request.volume()))
-                    .orElseThrow(() -> new HostException("it shares no such volume with " + caller));
+            Volume volume = sharedVolume(caller, group, request.volume(), request.verb() != SnapshotRequest.Verb.LIST);
             VolumeSnapshots host = part.host().snapshots();
             if (request.verb() == SnapshotRequest.Verb.LIST) {
-                return new SnapshotRequest.Reply(host.list(group, volume, Call.within(LIMIT)), Optional.empty(), "");
-            }
-            if (!state.orElseThrow().claim().appliance().equals(caller)) {
-                throw new HostException("only the active appliance may read or destroy its images");
+                Call call = Call.within(LIMIT);
+                return new SnapshotRequest.Reply(
+                        request.details() ? host.listInDetail(group, volume, call) : host.list(group, volume, call),
+                        Optional.empty(),
+                        "");
             }
             if (request.verb() == SnapshotRequest.Verb.READ) {
                 return new SnapshotRequest.Reply(
