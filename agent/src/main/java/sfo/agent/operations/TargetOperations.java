@@ -1,6 +1,7 @@
 package sfo.agent.operations;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
@@ -30,4 +31,7 @@ public interface TargetOperations {
     /** Chooses between a LUN's original file and the one that replaced it. */
     CompletionStage<Answer> resolveLun(
             String group, String target, int number, boolean restored, boolean acceptLoss, Requests.Operator by);
+
+    /** The initiators that are logged in to a target; empty unless this appliance serves it. */
+    CompletionStage<List<String>> initiators(String group, IscsiTarget target);
 }

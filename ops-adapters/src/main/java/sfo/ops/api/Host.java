@@ -14,6 +14,7 @@ import sfo.protocol.control.ImageSpace;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Lun;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
@@ -265,4 +266,9 @@ public interface Host {
      * @param abandoned returns true to end the wait early
      */
     default void drainClients(String group, BooleanSupplier abandoned, Call call) throws HostException {}
+
+    /** The initiators that are logged in to the target of a LUN, each with its address if the server reports one. */
+    default List<String> initiators(String group, Lun lun, Call call) throws HostException {
+        return List.of();
+    }
 }

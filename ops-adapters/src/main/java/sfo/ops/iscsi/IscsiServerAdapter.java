@@ -60,7 +60,7 @@ public final class IscsiServerAdapter implements Adapter<IscsiServer> {
     }
 
     /** A client for the server's control socket. tgtd appends the number of its control port to the socket's path. */
-    private static TgtControl control(Server server) {
+    static TgtControl control(Server server) {
         return new TgtControl(server.file("control.0"));
     }
 

@@ -89,6 +89,22 @@ final class LioTargets {
         return new ServedTarget(id, name(target), served, access, accounts);
     }
 
+    /** The initiators that have a session. */
+    List<String> initiators(ServedTarget target) throws HostException {
+        Path portalGroup = TARGETS.resolve(target.iqn()).resolve("tpgt_1");
+        List<String> names = new ArrayList<>(read(portalGroup.resolve("dynamic_sessions"))
+                .replace("\0", "")
+                .lines()
+                .filter(line -> !line.isBlank())
+                .toList());
+        for (Path acl : folders(portalGroup.resolve("acls"))) {
+            if (read(acl.resolve("info")).startsWith("InitiatorName:")) {
+                names.add(name(acl));
+            }
+        }
+        return names;
+    }
+
     private static Disk disk(Path disk) throws HostException {
         Matcher info = INFO.matcher(read(disk.resolve("info")));
         boolean known = info.find();

@@ -1,5 +1,7 @@
 package sfo.protocol.model;
 
+import java.util.List;
+
 /**
  * A logical unit of an {@link IscsiTarget}, backed by a file on one of the group's volumes.
  *
@@ -38,5 +40,19 @@ public record Lun(int number, String volume, String path, long bytes, String ser
     /** Whether an agent needs {@link Feature#IMPORTED_LUNS} to read this LUN's definition. */
     public boolean needsImportSupport() {
         return number == 0 || !serial.matches("[0-9A-Za-z]{8,32}");
+    }
+
+    /**
+     * The refusal to replace a LUN's data while initiators are logged in. They would not notice, and would mix what they
+     * have cached with the new data.
+     *
+     * @param resource the LUN's name from {@link ResourceNames}
+     */
+    public static Reason inUse(String resource, List<String> initiators) {
+        return ReasonCode.LUN_IN_USE
+                .blocks(
+                        resource + " is in use by " + String.join(", ", initiators),
+                        "unmount it and log out on each initiator; if none has it mounted, add --ignore-initiators")
+                .about(resource);
     }
 }

@@ -1,10 +1,13 @@
 package sfo.agent.cli.iscsi;
 
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import sfo.agent.cli.command.Session;
+import sfo.agent.rules.definition.TargetRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Lun;
 
 /** {@code sfo target resolve}: chooses between a LUN's original file and the one that replaced it. */
 @Command(
@@ -22,6 +25,12 @@ final class ResolveLun extends OnLun {
     @Option(names = "--accept-loss", description = "Serve the restored file even if the original cannot be kept.")
     boolean acceptLoss;
 
+    @Option(
+            names = "--ignore-initiators",
+            description =
+                    "Serve the restored file although initiators are logged in. This corrupts a file system that one of them has mounted.")
+    boolean ignoreInitiators;
+
     @Override
     protected Answer run() {
         boolean restored = use.equals("restored");
@@ -31,9 +40,17 @@ final class ResolveLun extends OnLun {
         int number = number(definition());
         String question = "Serve the " + use + " file as LUN " + number + " of target " + name + "?"
                 + (restored ? " Its data changes, so unmount it on every initiator first." : "");
-        return session().confirmed(question, yes)
+        if (!session().confirmed(question, yes)) {
+            return Session.unchanged();
+        }
+        List<String> initiators = restored && !ignoreInitiators
+                ? session().await(operations().targets().initiators(group, TargetRules.need(definition(), name)))
+                : List.of();
+        return initiators.isEmpty()
                 ? session()
                         .await(operations().targets().resolveLun(group, name, number, restored, acceptLoss, operator()))
-                : Session.unchanged();
+                : Answer.refused(
+                        "Request refused. No changes were made.",
+                        List.of(Lun.inUse("lun:" + name + "/" + number, initiators)));
     }
 }

@@ -36,6 +36,7 @@ import sfo.protocol.model.Names;
             TargetCommands.Create.class,
             ImportTargets.class,
             TargetCommands.ListVerb.class,
+            ShowTarget.class,
             TargetCommands.SetVerb.class,
             GrowLun.class,
             ResolveLun.class,

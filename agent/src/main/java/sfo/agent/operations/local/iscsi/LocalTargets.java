@@ -5,6 +5,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -174,5 +176,16 @@ public final class LocalTargets implements TargetOperations {
             part.host().lunFiles().remove(group, lun, call);
         }
         return answer;
+    }
+
+    @Override
+    public CompletionStage<List<String>> initiators(String group, IscsiTarget target) {
+        return part.runner().blocking(() -> {
+            Set<String> names = new TreeSet<>();
+            for (Lun lun : target.luns()) {
+                names.addAll(part.host().initiators(group, lun, Call.within(LIMIT)));
+            }
+            return List.copyOf(names);
+        });
     }
 }
