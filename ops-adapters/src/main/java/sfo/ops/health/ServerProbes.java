@@ -9,9 +9,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import sfo.ops.api.Call;
@@ -49,7 +52,7 @@ final class ServerProbes {
     private final String group;
     private final Map<Server, Probe<Optional<Fault>>> probes = new LinkedHashMap<>();
     private volatile long excusedUntil = System.nanoTime();
-    private volatile long withoutTargetsUntil = System.nanoTime();
+    private final Map<String, Long> stoppedUntil = new ConcurrentHashMap<>();
     private final List<IscsiTarget> targets;
 
     ServerProbes(GroupDefinition definition) {
@@ -104,14 +107,19 @@ final class ServerProbes {
                     .filter(fault -> !fault.hangs() || System.nanoTime() - excusedUntil >= 0)
                     .ifPresent(found::add);
         }
-        // Ignore refused iSCSI connections while the server has no targets, and briefly afterwards while they are being
-        // added.
-        if (ResourceNames.targetsWithout(targets, offline.of(group)).isEmpty()) {
-            withoutTargetsUntil = System.nanoTime() + TIMEOUT.toNanos();
+        // Ignore refused connections while a server is paused or has no targets, and briefly afterwards while it
+        // starts.
+        Set<String> withheld = offline.of(group);
+        long now = System.nanoTime();
+        if (ResourceNames.targetsWithout(targets, withheld).isEmpty()) {
+            stoppedUntil.put("iscsi", now + TIMEOUT.toNanos());
         }
-        if (System.nanoTime() - withoutTargetsUntil < 0) {
-            found.removeIf(fault -> fault.name().equals("iscsi") && !fault.hangs());
+        for (Share.Protocol protocol : Share.Protocol.values()) {
+            if (withheld.contains(ResourceNames.serverOf(protocol))) {
+                stoppedUntil.put(protocol.name().toLowerCase(Locale.ROOT), now + TIMEOUT.toNanos());
+            }
         }
+        found.removeIf(fault -> now - stoppedUntil.getOrDefault(fault.name(), now) < 0 && !fault.hangs());
         return found;
     }
 

@@ -5,14 +5,18 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Durable;
 import sfo.ops.iscsi.AllocatedFiles;
@@ -35,6 +39,12 @@ import sfo.protocol.plan.Resource;
 final class OfflineResources {
     private static final List<String> SERVERS = List.of("SmbServer", "NfsServer", "IscsiServer");
 
+    /** How long a restore may keep the other shares of a server waiting. */
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+
+    /** When each server was first seen to have a share that is being restored, as a value of {@code System.nanoTime()}. */
+    private final Map<Path, Long> restoringSince = new ConcurrentHashMap<>();
+
     /**
      * A running server.
      *
@@ -55,8 +65,38 @@ final class OfflineResources {
         repaired = listener;
     }
 
+    /**
+     * What to leave out of the server now. A client gets errors from a server that lacks its share, but waits for one that is
+     * not running. So a restore pauses the whole server, unless that would keep other shares waiting for long.
+     */
+    Set<String> toWithhold(Resource server) throws HostException {
+        Set<String> names = new TreeSet<>(faults(server).keySet());
+        List<Share> shares = server instanceof Resource.SmbServer smb
+                ? smb.shares()
+                : server instanceof Resource.NfsServer nfs ? nfs.shares() : List.of();
+        if (shares.isEmpty() || restoring(server).isEmpty()) {
+            restoringSince.remove(file(server));
+            return names;
+        }
+        long since = restoringSince.computeIfAbsent(file(server), any -> {
+            CompletableFuture.delayedExecutor(LONGEST_PAUSE.toSeconds() + 1, TimeUnit.SECONDS)
+                    .execute(() -> repaired.accept(server.group()));
+            return System.nanoTime();
+        });
+        if (System.nanoTime() - since < LONGEST_PAUSE.toNanos()
+                || ResourceNames.sharesWithout(shares, names).isEmpty()) {
+            shares.forEach(share -> names.add(ResourceNames.of(share)));
+            names.add(ResourceNames.serverOf(shares.get(0).protocol()));
+        }
+        return names;
+    }
+
+    static boolean isPaused(Set<String> withheld) {
+        return Stream.of(Share.Protocol.values()).map(ResourceNames::serverOf).anyMatch(withheld::contains);
+    }
+
     /** The faults of the server's resources, by resource name. */
-    static Map<String, String> faults(Resource server) throws HostException {
+    private static Map<String, String> faults(Resource server) throws HostException {
         if (server instanceof Resource.SmbServer smb) {
             return faults(smb.shares(), List.of(), smb.mounts(), false);
         }
@@ -135,11 +175,17 @@ final class OfflineResources {
         Map<String, String> faults =
                 faults(group.shares(), group.targets(), mounts, group.byKernel().contains(KernelServer.NFS));
         Set<String> withheld = withheld(group.name());
-        if (!faults.keySet().containsAll(withheld)) {
+        Map<String, Reason> restoring = restoring(group.shares(), group.targets(), mounts);
+        boolean paused = isPaused(withheld);
+        if (paused ? restoring.isEmpty() : !faults.keySet().containsAll(withheld)) {
             repaired.accept(group.name());
         }
-        withheld.forEach(name -> faults.putIfAbsent(name, "the fault is repaired and service is about to resume"));
-        Map<String, Reason> restoring = restoring(group.shares(), group.targets(), mounts);
+        Stream.of(Share.Protocol.values()).map(ResourceNames::serverOf).forEach(withheld::remove);
+        withheld.forEach(name -> faults.putIfAbsent(
+                name,
+                paused
+                        ? "its server is paused during a restore"
+                        : "the fault is repaired and service is about to resume"));
         return faults.entrySet().stream()
                 .map(fault -> restoring.containsKey(fault.getKey())
                         ? restoring.get(fault.getKey())
@@ -188,6 +234,7 @@ final class OfflineResources {
     }
 
     void forget(Resource server) {
+        restoringSince.remove(file(server));
         running.remove(file(server));
     }
 
@@ -207,7 +254,7 @@ final class OfflineResources {
             }
             if (now == null
                     || !now.withheld.orElseThrow().containsAll(restoring(now.server))
-                    || !faults(now.server).keySet().containsAll(now.withheld.orElseThrow())) {
+                    || !toWithhold(now.server).containsAll(now.withheld.orElseThrow())) {
                 repaired.accept(group);
                 return false;
             }

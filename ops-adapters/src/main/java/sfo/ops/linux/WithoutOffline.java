@@ -15,19 +15,31 @@ import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
 /** Wraps the adapter of a server, or of its verification, so that one broken share or LUN does not keep the rest offline. */
-record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources offline) implements ForwardingAdapter<R> {
+record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources offline, Drain drain)
+        implements ForwardingAdapter<R> {
+    /** Lets a server finish its clients' requests before it is paused. */
+    interface Drain {
+        void run(Resource server, Call call) throws HostException;
+    }
+
     /** The fact that is set when the currently broken resources differ from those that were left out of the server. */
     private static final String CONTENT = "content";
 
     @Override
     public Facts inspect(R resource, Call call) throws HostException {
         Set<String> withheld = withheld(resource);
+        if (!resource.isProof() && OfflineResources.isPaused(withheld)) {
+            Facts paused = Facts.of("offline", String.join("\n", new TreeSet<>(withheld)));
+            return OfflineResources.isPaused(offline.toWithhold(resource))
+                    ? paused.with(CONTENT, "paused")
+                    : paused.withPlannedUpdate().with(CONTENT, "repaired");
+        }
         Facts facts = inner.inspect(without(resource, withheld), call);
         if (resource.isProof() || facts.isNothing()) {
             return facts;
         }
         boolean intact = inner.holds(without(resource, withheld), facts);
-        Set<String> broken = OfflineResources.faults(resource).keySet();
+        Set<String> broken = offline.toWithhold(resource);
         if (!withheld.isEmpty()) {
             facts = facts.with("offline", String.join("\n", new TreeSet<>(withheld)));
         }
@@ -46,6 +58,7 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
     public boolean holds(R resource, Facts facts) {
         return switch (facts.get(CONTENT)) {
             case "repaired", "restoring" -> false;
+            case "paused" -> true;
             case "damaged" -> facts.get("running").equals("yes");
             default ->
                 inner.holds(without(resource, facts.get("offline").lines().collect(Collectors.toSet())), facts);
@@ -65,9 +78,14 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
         }
         offline.onChanged(resource, Optional.empty());
         try {
-            Set<String> broken = OfflineResources.faults(resource).keySet();
+            Set<String> broken = offline.toWithhold(resource);
             offline.withhold(resource, broken);
-            inner.apply(without(resource, broken), call);
+            if (OfflineResources.isPaused(broken)) {
+                drain.run(resource, call);
+                inner.revert(resource, Facts.NOTHING, call);
+            } else {
+                inner.apply(without(resource, broken), call);
+            }
             offline.onChanged(resource, Optional.of(broken));
         } catch (HostException | RuntimeException e) {
             offline.forget(resource);
@@ -78,15 +96,18 @@ record WithoutOffline<R extends Resource>(Adapter<R> inner, OfflineResources off
     @Override
     public void revert(R resource, Facts before, Call call) throws HostException {
         offline.forget(resource);
-        inner.revert(resource, before, call);
+        Set<String> withheld = before.get("offline").lines().collect(Collectors.toSet());
+        inner.revert(resource, OfflineResources.isPaused(withheld) ? Facts.NOTHING : before, call);
         if (!resource.isProof()) {
-            offline.withhold(resource, before.get("offline").lines().collect(Collectors.toSet()));
+            offline.withhold(resource, withheld);
         }
     }
 
     @Override
     public void keep(R resource, Call call) throws HostException {
-        inner.keep(without(resource, withheld(resource)), call);
+        if (resource.isProof() || !OfflineResources.isPaused(withheld(resource))) {
+            inner.keep(without(resource, withheld(resource)), call);
+        }
         offline.onFound(resource, withheld(resource));
     }
 

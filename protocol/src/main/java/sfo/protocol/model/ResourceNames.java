@@ -14,6 +14,11 @@ public final class ResourceNames {
         return share.protocol().name().toLowerCase(Locale.ROOT) + ":" + share.name();
     }
 
+    /** Stands for a whole server among the resources that are offline. No share has this name. */
+    public static String serverOf(Share.Protocol protocol) {
+        return protocol.name().toLowerCase(Locale.ROOT) + ":";
+    }
+
     public static String of(IscsiTarget target) {
         return "target:" + target.name();
     }
