@@ -10,6 +10,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
+import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.SnapshotRequest;
 
 /** The snapshots of volumes. Only the active appliance changes them. */
@@ -19,6 +20,11 @@ public interface SnapshotOperations {
 
     /** The snapshots on all members, oldest first. */
     CompletionStage<Listing> list(GroupDefinition group, String volume);
+
+    /** Like {@link #list}, with sizes and the paths of undo snapshots. */
+    default CompletionStage<Listing> listInDetail(GroupDefinition group, String volume) {
+        return list(group, volume);
+    }
 
     CompletionStage<Answer> create(String group, String volume, String name, Requests.Operator by);
 
@@ -41,4 +47,7 @@ public interface SnapshotOperations {
 
     /** Answers another appliance's snapshot request. The caller must be a member of the group. */
     CompletionStage<SnapshotRequest.Reply> answer(String caller, SnapshotRequest request);
+
+    /** Answers the active appliance's request for a part of an image. */
+    CompletionStage<byte[]> answer(String caller, ImagePartRequest request);
 }

@@ -11,6 +11,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.SnapshotRequest;
 
 /** Snapshot operations that always succeed. */
@@ -64,5 +65,10 @@ final class FakeSnapshots implements SnapshotOperations {
     @Override
     public CompletionStage<SnapshotRequest.Reply> answer(String caller, SnapshotRequest request) {
         return CompletableFuture.completedFuture(new SnapshotRequest.Reply(List.of(), Optional.empty(), ""));
+    }
+
+    @Override
+    public CompletionStage<byte[]> answer(String caller, ImagePartRequest request) {
+        return CompletableFuture.completedFuture(new byte[] {ImagePartRequest.DATA});
     }
 }

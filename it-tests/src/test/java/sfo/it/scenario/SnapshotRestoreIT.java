@@ -2,6 +2,7 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -136,6 +137,43 @@ class SnapshotRestoreIT extends Scenario {
         cluster.awaitMirrors(a, b);
         snapshotAndDamage();
         moveRestoreAndUndo();
+    }
+
+    @Test
+    void aFileComesFromTheOtherMembersImageWithoutCopyingThat() {
+        serveWith("--size 128M");
+        a.sfo.whenReady("move demo --to b");
+        assertThat(b.sfo.must(RESTORE, "--path", "data/file", "--dry-run")
+                        .json()
+                        .at("/body/names/written/0")
+                        .asText())
+                .isEqualTo("data/file");
+        b.sfo.must(RESTORE, "--path", TANK + "@monday/data/file");
+        assertThat(clients().smbRead("s", "file")).isEqualTo("1");
+        assertThat(clients().nfsRead("n", "file")).isEqualTo("1");
+        b.sh("install -d -o 77 " + TANK + "/data/keep");
+        b.sfo.must("snapshot restore demo monday -y --path data/file --path luns --to data/keep");
+        b.sfo.must("snapshot restore demo monday -y --path data/file --to data/keep/new/x");
+        assertThat(b.sh("cd " + TANK + "/data/keep; cat file; ls luns; stat -c %u new"))
+                .isEqualTo("1vm-1\n77\n");
+        JsonNode list = a.sfo.must("snapshot list").json();
+        assertThat(list.findValuesAsText("appliance")).containsExactly("a");
+        assertThat(list.findValuesAsText("path")).containsExactly("/data/file");
+        assertThat(list.findValues("bytes")).hasSize(2).allMatch(bytes -> bytes.asLong() > 0);
+        b.sfo.must("snapshot destroy demo monday before-restore-1 -y");
+        assertThat(a.sfo.must("snapshot list").json()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"btrfs", "zfs"})
+    void warnsBeforeSnapshotsFillTheVolume(String fileSystem) {
+        serveWith("--size 256M --fs " + fileSystem);
+        a.sh("cd " + TANK
+                + "; head -c $(($(df -B1 --output=avail . | tail -1) * 9 / 10)) /dev/urandom >data/large; sync -f .");
+        a.sfo.must("snapshot create demo full");
+        a.sh("rm " + TANK + "/data/large; sync -f " + TANK);
+        a.sfo.awaitReason("SNAPSHOTS-FILL-VOLUME");
+        assertThat(a.sfo.must("snapshot list").json().at("/1/bytes").asLong()).isGreaterThan(64L << 20);
     }
 
     /** Does not cover ext4, where a snapshot must wait for the sync unless this host's file system can clone files. */

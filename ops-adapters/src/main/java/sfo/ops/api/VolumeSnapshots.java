@@ -10,6 +10,7 @@ import sfo.protocol.control.SnapshotView;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
+import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.SnapshotRequest;
 
 /** The snapshots on one host. Methods block. They name a snapshot by its {@link SnapshotView#id}. */
@@ -30,16 +31,29 @@ public interface VolumeSnapshots {
     }
 
     /** Where the files go that a restore needs from another host. */
-interface Download {
-/** An empty directory that stands for the volume's root. */
-Path directory();
+    interface Download {
+        /** An empty directory that stands for the volume's root. */
+        Path directory();
 
-Call call();
+        Call call();
 
-/** Throws once the download must end. */
-void check() throws HostException; }
+        /** Throws once the download must end. */
+        void check() throws HostException;
+    }
 
-/** Reads an image on another appliance. */
+    /** Downloads the files that a restore needs. */
+    @FunctionalInterface
+    interface Fetch {
+        void run(Download download) throws HostException;
+    }
+
+    /** Reads the result of {@link #readPart} from another appliance. */
+    @FunctionalInterface
+    interface RemoteParts {
+        byte[] read(long offset) throws HostException;
+    }
+
+    /** Reads an image on another appliance. */
     @FunctionalInterface
     interface RemoteImage {
         SnapshotRequest.Chunk read(long offset) throws HostException;
@@ -47,6 +61,38 @@ void check() throws HostException; }
 
     /** This host's images, and the snapshots on the volume if it is mounted here. Oldest first. */
     List<SnapshotView> list(String group, Volume volume, Call call) throws HostException;
+
+    /** Like {@link #list}, with the sizes that can be measured in time and the paths of undo snapshots. */
+    default List<SnapshotView> listInDetail(String group, Volume volume, Call call) throws HostException {
+        return list(group, volume, call);
+    }
+
+    /** The next part of the requested archive; empty at its end. */
+    default byte[] readPart(ImagePartRequest request) throws HostException {
+        throw new HostException("this host cannot exchange files with another");
+    }
+
+    /** Like {@link #fetchImage}, from the parts of an archive of the image file. */
+    default void receiveImage(String group, String volume, String id, RemoteParts parts) throws HostException {
+        throw new HostException("this host cannot exchange files with another");
+    }
+
+    /** Unpacks the archive of a path in an image. */
+    default Fetch unpacking(RemoteParts parts) throws HostException {
+        throw new HostException("this host cannot exchange files with another");
+    }
+
+    /**
+     * Like {@link #restore}, but first downloads the files to the volume, so that a survivor can continue.
+     *
+     * @param source names the files in messages
+     * @param dryRun whether to return only a {@link SnapshotRestore.Preview}
+     */
+    default Answer restoreFetched(
+            SnapshotRestore request, String source, Fetch fetch, boolean dryRun, Consumer<Progress> progress)
+            throws HostException {
+        throw new HostException("this host cannot exchange files with another");
+    }
 
     void create(String group, String volume, String id) throws HostException;
 

@@ -71,7 +71,7 @@ record FileCreation(ProbeProcess process, Path point, List<Path> shares) {
     }
 
     private static Optional<String> full(Space volume) {
-        return volume.shortage().map(lack -> "it has " + lack + "; delete files, or enlarge the volume");
+        return volume.shortage().map(lack -> "it has " + lack + "; delete files or snapshots, or enlarge the volume");
     }
 
     /**
@@ -93,7 +93,7 @@ record FileCreation(ProbeProcess process, Path point, List<Path> shares) {
                         space.filter(known -> known.type.equals(BTRFS)).isPresent()
                                 ? "it has no free space for data or metadata; to see which, run: btrfs filesystem usage "
                                         + point
-                                : "it has no free space or inodes; delete files, or enlarge the volume"));
+                                : "it has no free space or inodes; delete files or snapshots, or enlarge the volume"));
     }
 
     /** A mount that hides the volume or a share's directory. What clients write there is not replicated. */

@@ -44,6 +44,7 @@ import sfo.ops.fence.FenceAgents;
 import sfo.ops.health.HostHealth;
 import sfo.ops.iscsi.AllocatedFiles;
 import sfo.ops.iscsi.AnsweringTargetsAdapter;
+import sfo.ops.iscsi.Initiators;
 import sfo.ops.iscsi.IscsiServerAdapter;
 import sfo.ops.iscsi.KernelIscsiAdapter;
 import sfo.ops.iscsi.LioModules;
@@ -104,6 +105,7 @@ import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Domain;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
+import sfo.protocol.model.Lun;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
@@ -243,7 +245,17 @@ public final class LinuxHost implements Host, AutoCloseable {
                 settings.appliance(),
                 exec,
                 mounted,
-                new LinuxSnapshotAccess(exec, this::mountPoint, offline::areCurrent),
+                new LinuxSnapshotAccess(exec, this::mountPoint, new LinuxSnapshotAccess.Servers() {
+                    @Override
+                    public boolean areCurrent(String group, List<String> resources) throws HostException {
+                        return offline.areCurrent(group, resources);
+                    }
+
+                    @Override
+                    public List<String> initiators(String group, Path lun, Call call) throws HostException {
+                        return new Initiators(servers).of(group, lun, call);
+                    }
+                }),
                 settings.data().resolve("restoring"),
                 faults);
         MountedViews views = new MountedViews(
@@ -277,8 +289,21 @@ public final class LinuxHost implements Host, AutoCloseable {
 
     private List<Adapter<? extends Resource>> withoutOffline(Adapter<?>... adapters) {
         return Stream.of(adapters)
-                .<Adapter<? extends Resource>>map(adapter -> new WithoutOffline<>(adapter, offline))
+                .<Adapter<? extends Resource>>map(adapter -> new WithoutOffline<>(adapter, offline, this::drain))
                 .toList();
+    }
+
+    private void drain(Resource server, Call call) throws HostException {
+        if (server instanceof Resource.SmbServer) {
+            new SmbClients(exec, servers).drain(server.group(), () -> false, call);
+        } else {
+            NfsDrain.beforeMove(exec, servers, server.group(), call);
+        }
+    }
+
+    @Override
+    public List<String> initiators(String group, Lun lun, Call call) throws HostException {
+        return new Initiators(servers).of(group, mountPoint(group, lun.volume()).resolve(lun.path()), call);
     }
 
     @Override
@@ -478,8 +503,13 @@ public final class LinuxHost implements Host, AutoCloseable {
         List<Reason> found = new ArrayList<>(network.hostLinkFaults(group, settings.appliance()));
         found.addAll(restores.report(group, offline.report(group, mounts(group))));
         found.addAll(NfsFindings.ofServer(servers, group.name()));
+        found.addAll(new ServerFindings(servers).edits(group.name()));
         mounts(group)
                 .forEach((volume, root) -> VolumeRestores.unfinished(group.name(), volume, Path.of(root))
+                        .ifPresent(found::add));
+        group.volumes()
+                .forEach(volume -> volumeSnapshots
+                        .spaceWarning(group.name(), volume.name())
                         .ifPresent(found::add));
         for (String unit : group.units()) {
             units.outage(group.name(), unit, call).ifPresent(found::add);

@@ -12,6 +12,7 @@ import java.util.Optional;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.server.RunFiles;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.snapshot.files.Tree;
 import sfo.ops.volume.SnapshotImages;
@@ -30,11 +31,35 @@ import sfo.protocol.model.SnapshotName;
  * The snapshots of one volume on this host.
  *
  * <p>If the volume's snapshots are image files, a restore does not take a snapshot first. Instead it saves the files
- * that it replaces on the volume itself, so that they survive a failover. Each set of saved files is also listed as a
- * snapshot.
- */
+ * that it replaces on the volume itself, so that they survive a failover. Each set of saved files is also listed as a snapshot. So are the files that were fetched from another host for an unfinished restore. */
 record Catalog(Place place, SnapshotAccess access, String group, String volume) {
-    private static final String SAVED = ".sfo/replaced";
+    static final String SAVED = ".sfo/replaced";
+    private static final String FETCHED = ".fetched-";
+
+    static String fetchedAt(Instant time) {
+        return FETCHED + SnapshotName.stamp(time);
+    }
+
+    static boolean isFetched(String id) {
+        return id.startsWith(FETCHED);
+    }
+
+    /** Whether a restore saves the files that it replaces, because the file system cannot take a snapshot. */
+    boolean savesFiles() throws HostException {
+        return place.anySnapshots(group, volume)
+                .filter(store -> !(store instanceof SnapshotImages))
+                .isEmpty();
+    }
+
+    /** Removes the fetched files, unless an unfinished restore needs them. */
+    void removeFetched(Cancellation cancellation, Call call) throws IOException, HostException {
+        for (Path saved : RunFiles.list(root().resolve(SAVED))) {
+            String id = saved.getFileName().toString();
+            if (isFetched(id) && use(id).isEmpty()) {
+                remove(id, cancellation, call);
+            }
+        }
+    }
 
     Path root() throws HostException {
         return place.root(group, volume);
@@ -62,14 +87,19 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
     }
 
     boolean hasImages() throws HostException {
-        return store() instanceof SnapshotImages;
+        return place.anySnapshots(group, volume)
+                .filter(SnapshotImages.class::isInstance)
+                .isPresent();
     }
 
     boolean isSavedFiles(String id) throws HostException {
-        return hasImages()
-                && SnapshotName.parse(id)
-                        .filter(name -> name.kind().equals(SnapshotView.RESTORE))
-                        .isPresent();
+        return isFetched(id) || (savesFiles() && isUndo(id));
+    }
+
+    static boolean isUndo(String id) {
+        return SnapshotName.parse(id)
+                .filter(name -> name.kind().equals(SnapshotView.RESTORE))
+                .isPresent();
     }
 
     Tree savedFiles(String id) throws HostException {
@@ -89,7 +119,7 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
                 ids.add(id);
             }
         }
-        if (store.isPresent() && isServed() && Files.isDirectory(root().resolve(SAVED))) {
+        if (isServed() && Files.isDirectory(root().resolve(SAVED))) {
             try (DirectoryStream<Path> saved = Files.newDirectoryStream(root().resolve(SAVED), "*Z")) {
                 saved.forEach(each -> ids.add(each.getFileName().toString()));
             }
@@ -124,6 +154,9 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
     }
 
     Instant takenAt(String id, Call call) throws IOException, HostException {
+        if (isFetched(id)) {
+            return SnapshotName.time(id.substring(FETCHED.length())).orElse(Instant.EPOCH);
+        }
         Optional<SnapshotName> name = SnapshotName.parse(id);
         return name.isPresent()
                 ? name.get().takenAt()
@@ -158,7 +191,9 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
             }
         } catch (HostException e) {
             access.unmount(point, call);
-            access.cleanUp(store(), root(), call);
+            if (!isSavedFiles(id)) {
+                access.cleanUp(store(), root(), call);
+            }
             throw e;
         }
     }
@@ -221,6 +256,7 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
      */
     boolean predatesVolume(String id, Call call) throws IOException, HostException {
         return hasImages()
+                && !isFetched(id)
                 && VolumeIdentity.read(root())
                         .map(VolumeIdentity::created)
                         .orElse(Instant.EPOCH)

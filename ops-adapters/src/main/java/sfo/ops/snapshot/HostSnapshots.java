@@ -4,15 +4,19 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
@@ -38,6 +42,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.SnapshotName;
 import sfo.protocol.model.Volume;
+import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.SnapshotRequest;
 import sfo.protocol.plan.Resource;
 
@@ -60,6 +65,12 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
 
     private final Set<Catalog> recovering = ConcurrentHashMap.newKeySet();
     private final Set<RunningSync> syncs = ConcurrentHashMap.newKeySet();
+
+    private final Map<Catalog, ImageParts> senders = new ConcurrentHashMap<>();
+    private final Map<Catalog, SnapshotSpace> spaces = new ConcurrentHashMap<>();
+
+    /** When each volume's current day of service began, as a value of {@code System.nanoTime()}. */
+    private final Map<Catalog, Long> days = new ConcurrentHashMap<>();
 
     private record RunningSync(Catalog catalog, AutoService service) {}
 
@@ -86,6 +97,20 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
         return locks.computeIfAbsent(catalog, any -> new VolumeLock(exec, "snapshot " + scratch(catalog)));
     }
 
+    private SnapshotSpace space(Catalog catalog) {
+        return spaces.computeIfAbsent(catalog, any -> new SnapshotSpace(exec, catalog, "measure " + scratch(catalog)));
+    }
+
+    private ImageParts sender(Catalog catalog) {
+        return senders.computeIfAbsent(
+                catalog, any -> new ImageParts(exec, catalog, Path.of(scratch(catalog) + ".sending")));
+    }
+
+    /** Warns if snapshots are filling the volume. Does not block. */
+    public Optional<Reason> spaceWarning(String group, String volume) {
+        return space(catalog(group, volume)).warning();
+    }
+
     private <T> T locked(Catalog catalog, String what, VolumeLock.Job<T> job) throws HostException {
         return lock(catalog).run(what, WAIT, call -> {
             cleanUp(catalog, call);
@@ -97,11 +122,13 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
         if (clean.contains(catalog) || !catalog.isServed()) {
             return;
         }
+        if (Files.exists(catalog.point(RestoreSteps.LIVE))
+                || Files.exists(catalog.root().resolve(Catalog.SAVED))) {
+            exec.endOrphans(call.tag(), call);
+            RestoreSteps.removeViews(catalog, call);
+            catalog.removeFetched(lock(catalog), call);
+        }
         if (place.anySnapshots(catalog.group(), catalog.volume()).isPresent()) {
-            if (Files.exists(catalog.point(RestoreSteps.LIVE))) {
-                exec.endOrphans(call.tag(), call);
-                RestoreSteps.removeViews(catalog, call);
-            }
             catalog.store().endTaking(SnapshotName::isRequested, call);
             access.cleanUp(catalog.store(), catalog.root(), call);
         }
@@ -132,6 +159,14 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
                     if (!clean.contains(catalog) || catalog.log().unfinished().isPresent()) {
                         locked(catalog, "an interrupted restore", call -> resume(catalog, claim, call));
                     }
+                    if (System.nanoTime() - days.computeIfAbsent(catalog, any -> System.nanoTime())
+                            > TimeUnit.DAYS.toNanos(1)) {
+                        days.remove(catalog);
+                        locked(catalog, "expiring snapshots", call -> {
+                            new UndoExpiry(catalog).countDay(Instant.now(), lock(catalog), call);
+                            return volume;
+                        });
+                    }
                 } catch (Refused | TakenAway busy) {
                     LOG.debug("Volume {}/{} is checked for a restore at its next inspection", group, volume, busy);
                 } catch (HostException e) {
@@ -157,6 +192,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
         try {
             try {
                 lock(catalog).close(call);
+                space(catalog).stop(call);
                 if (catalog.isServed()) {
                     access.evict(catalog.root(), call);
                 }
@@ -167,6 +203,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
             unmount.run();
         } finally {
             clean.remove(catalog);
+            days.remove(catalog);
             lock(catalog).open();
         }
     }
@@ -260,6 +297,25 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     }
 
     @Override
+    public List<SnapshotView> listInDetail(String group, Volume volume, Call call) throws HostException {
+        Catalog catalog = catalog(group, volume.name());
+        List<SnapshotView> views = list(group, volume, call);
+        Call measuring = call.atMost(call.left().dividedBy(2));
+        Map<String, String> undone = new HashMap<>();
+        try {
+            for (RestoreState state : catalog.isServed() ? catalog.log().all() : List.<RestoreState>of()) {
+                state.undo().ifPresent(id -> undone.put(id, state.request().to()));
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot read the restores of volume " + volume.name() + ": " + e, e);
+        }
+        return views.stream()
+                .map(view -> view.withDetails(
+                        space(catalog).of(view.id(), measuring), Optional.ofNullable(undone.get(view.id()))))
+                .toList();
+    }
+
+    @Override
     public void create(String group, String volume, String id) throws HostException {
         Catalog catalog = catalog(group, volume);
         locked(catalog, "taking a snapshot", call -> {
@@ -291,6 +347,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
             if (use.isPresent()) {
                 throw new Refused(use.get());
             }
+            sender(catalog).close();
             catalog.remove(id, lock(catalog), call);
             return id;
         });
@@ -332,11 +389,80 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
     @Override
     public void fetchImage(String group, String volume, String id, RemoteImage image) throws HostException {
         Catalog catalog = catalog(group, volume);
+        copyImage(catalog, id, call -> file -> ImageTransfer.receive(file, image, lock(catalog)));
+    }
+
+    @Override
+    public void receiveImage(String group, String volume, String id, RemoteParts parts) throws HostException {
+        Catalog catalog = catalog(group, volume);
+        copyImage(
+                catalog,
+                id,
+                call -> file -> ImageParts.unpack(
+                        exec,
+                        parts,
+                        catalog.images().folder(),
+                        List.of("--transform=s/.*/"
+                                + String.valueOf(file.getFileName()).replaceAll("[&\\\\]", "\\\\$0") + "/"),
+                        lock(catalog),
+                        call));
+    }
+
+    private void copyImage(Catalog catalog, String id, Function<Call, ImageTransfer.Receiver> receiver)
+            throws HostException {
         locked(catalog, "copying an image", call -> {
             if (!catalog.ids(call).contains(id)) {
-                ImageTransfer.fetch(catalog.images(), id, image, lock(catalog));
+                ImageTransfer.fetch(catalog.images(), id, receiver.apply(call));
             }
             return id;
+        });
+    }
+
+    @Override
+    public byte[] readPart(ImagePartRequest request) throws HostException {
+        try {
+            return sender(catalog(request.group(), request.volume())).read(request);
+        } catch (IOException e) {
+            throw new HostException("cannot read snapshot " + request.id() + ": " + e, e);
+        }
+    }
+
+    @Override
+    public Fetch unpacking(RemoteParts parts) {
+        return download ->
+                ImageParts.unpack(exec, parts, download.directory(), List.of(), download::check, download.call());
+    }
+
+    @Override
+    public Answer restoreFetched(
+            SnapshotRestore request, String source, Fetch fetch, boolean dryRun, Consumer<Progress> progress)
+            throws HostException {
+        Catalog catalog = catalog(request.group(), request.volume());
+        SnapshotRestore fetching = request.fetching(Catalog.fetchedAt(Instant.now()), source);
+        return locked(catalog, "a restore", call -> {
+            requireNoRestore(catalog);
+            try {
+                long began = System.nanoTime();
+                progress.accept(new Progress(fetching.snapshot(), "fetch", "Fetch " + source, "running", 0, ""));
+                FetchedFiles.download(exec, catalog, fetching.snapshot(), fetch, lock(catalog), call);
+                progress.accept(new Progress(
+                        fetching.snapshot(),
+                        "fetch",
+                        "Fetch " + source,
+                        "done",
+                        Duration.ofNanos(System.nanoTime() - began).toMillis(),
+                        ""));
+                RestoreSaga saga = saga(catalog, progress, call);
+                return dryRun
+                        ? Answer.done("Dry run. No changes were made.", saga.preview(fetching))
+                        : saga.begin(fetching);
+            } finally {
+                // If the volume is being released, the next host to serve it removes the files.
+                clean.remove(catalog);
+                if (!lock(catalog).isCancelled()) {
+                    cleanUp(catalog, call);
+                }
+            }
         });
     }
 
@@ -361,9 +487,7 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
             Optional<RestoreState> same = repeated(catalog, request);
             return same.isPresent()
                     ? same.get().plan()
-                    : saga(catalog, news -> {}, call)
-                            .steps(request, detail -> {})
-                            .preview();
+                    : saga(catalog, news -> {}, call).preview(request);
         });
     }
 

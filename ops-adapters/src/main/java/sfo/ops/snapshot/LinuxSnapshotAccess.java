@@ -41,6 +41,11 @@ public final class LinuxSnapshotAccess implements SnapshotAccess {
          * update.
          */
         boolean areCurrent(String group, List<String> resources) throws HostException;
+
+        /** See {@link SnapshotAccess#initiators}. */
+        default List<String> initiators(String group, Path lun, Call call) throws HostException {
+            return List.of();
+        }
     }
 
     private final Exec exec;
@@ -150,6 +155,11 @@ public final class LinuxSnapshotAccess implements SnapshotAccess {
     @Override
     public Hints hints(Snapshots store, Path root, String id, Cancellation cancellation, Call call) {
         return new SendHints(exec, store, root, id, cancellation, call);
+    }
+
+    @Override
+    public List<String> initiators(String group, Path lun, Call call) throws HostException {
+        return servers.initiators(group, lun, call);
     }
 
     @Override

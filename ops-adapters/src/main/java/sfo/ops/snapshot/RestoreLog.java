@@ -51,7 +51,12 @@ public record RestoreLog(Path root) {
         unfinished()
                 .filter(state -> state.plan().replaces())
                 .ifPresent(state -> Stream.concat(
-                                concerned(resources, state.request().to()).stream(),
+                                // The plan has decided about the resources that were served when it was made.
+                                concerned(resources, state.request().to()).stream()
+                                        .filter(name -> !state.request()
+                                                        .resources()
+                                                        .containsKey(name)
+                                                || state.request().skipped().contains(name)),
                                 state.plan().stops().stream().filter(resources::containsKey))
                         .forEach(name -> offline.put(name, offline(name, state))));
         return offline;

@@ -44,12 +44,23 @@ record RestoreSaga(
     private static final Logger LOG = LoggerFactory.getLogger(RestoreSaga.class);
     private static final Duration SERVERS = Duration.ofSeconds(90);
 
-    RestoreSteps steps(SnapshotRestore request, Consumer<String> detail) {
-        return new RestoreSteps(catalog, request, exec, scratch, cancellation, call.reportingTo(detail));
+    SnapshotRestore.Preview preview(SnapshotRestore request) throws IOException, HostException {
+        return new RestoreSteps(catalog, request, Optional.empty(), exec, scratch, cancellation, call).preview();
+    }
+
+    private RestoreSteps steps(RestoreState state, Consumer<String> detail) {
+        return new RestoreSteps(
+                catalog,
+                state.request(),
+                Optional.of(state.plan()),
+                exec,
+                scratch,
+                cancellation,
+                call.reportingTo(detail));
     }
 
     Answer begin(SnapshotRestore request) throws IOException, HostException {
-        SnapshotRestore.Preview plan = steps(request, detail -> {}).preview();
+        SnapshotRestore.Preview plan = preview(request);
         Set<String> taken = catalog.ids(call).stream().map(SnapshotName::shown).collect(Collectors.toSet());
         String label = Stream.iterate(catalog.log().all().size() + 1, number -> number + 1)
                 .map(number -> "before-restore-" + number)
@@ -123,6 +134,7 @@ record RestoreSaga(
             Answer outcome = answer(state);
             try {
                 serveAgain(state);
+                catalog.removeFetched(cancellation, call);
                 return outcome;
             } catch (HostException e) {
                 return new Answer(
@@ -143,13 +155,14 @@ record RestoreSaga(
 
     void abandon(RestoreState state) throws IOException, HostException {
         if (state.afterFailure() == RestoreState.Stage.DISCARD) {
-            discard(state, steps(state.request(), detail -> {}));
+            discard(state, steps(state, detail -> {}));
         }
         store(state.then(
                 RestoreState.Stage.ABANDONED,
                 new Views.StepView("abandon", Phase.STORAGE, "Abandon the restore", "done", 0, ""),
                 Instant.now()));
         serveAgain(state);
+        catalog.removeFetched(cancellation, call);
     }
 
     private void store(RestoreState state) throws IOException, HostException {
@@ -168,7 +181,7 @@ record RestoreSaga(
         Consumer<String> running = detail ->
                 progress.accept(new Progress(state.id(), state.stepId(), title, "running", millisSince(began), detail));
         running.accept("");
-        Faults.Act<String> act = () -> perform(state, steps(state.request(), running));
+        Faults.Act<String> act = () -> perform(state, steps(state, running));
         String error;
         try {
             error = faults.isPresent()
@@ -194,7 +207,7 @@ record RestoreSaga(
                     if (state.plan().replaces()) {
                         steps.replace(state.request().snapshot());
                     } else {
-                        steps.stage();
+                        steps.stage(state.request().snapshot());
                     }
                 }
                 case PLACE -> steps.unstage(true);
@@ -224,8 +237,7 @@ record RestoreSaga(
                         : "Stop " + String.join(", ", state.plan().stops());
             case SAVE ->
                 "Save the current data as " + SnapshotName.shown(state.undo().orElseThrow());
-            case COPY ->
-                "Copy from snapshot " + SnapshotName.shown(state.request().snapshot());
+            case COPY -> "Copy from " + state.source();
             case PLACE -> "Create " + state.request().to().substring(1);
             case ROLL_BACK -> "Put the saved data back";
             case DISCARD -> "Remove temporary copies";

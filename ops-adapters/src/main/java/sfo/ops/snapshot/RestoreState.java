@@ -118,10 +118,14 @@ record RestoreState(
 
     String subject() {
         return request.group() + "/" + request.volume() + (request.path().equals("/") ? "" : request.path())
-                + " from snapshot " + SnapshotName.shown(request.snapshot())
+                + " from " + source()
                 + (request.to().equals(request.path())
                         ? ""
                         : " to " + request.to().substring(1));
+    }
+
+    String source() {
+        return request.source().orElse("snapshot " + SnapshotName.shown(request.snapshot()));
     }
 
     Optional<String> undoCommand() {

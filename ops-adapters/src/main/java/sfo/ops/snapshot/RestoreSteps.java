@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
@@ -17,9 +18,11 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.exec.Exec;
+import sfo.ops.snapshot.files.ByContent;
 import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.snapshot.files.Changes;
 import sfo.ops.snapshot.files.Hints;
+import sfo.ops.snapshot.files.Inode;
 import sfo.ops.snapshot.files.Selection;
 import sfo.ops.snapshot.files.SparseFile;
 import sfo.ops.snapshot.files.Tree;
@@ -28,12 +31,22 @@ import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.fs.SnapshotMounts;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Lun;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.SnapshotName;
 
-/** The file operations of a restore. Each step can be repeated after an interruption, even on another appliance. */
+/** The file operations of a restore. Each step can be repeated after an interruption, even on another appliance.
+ *
+ * @param plan the result of {@link #preview}, once there is one
+ */
 record RestoreSteps(
-        Catalog catalog, SnapshotRestore request, Exec exec, Path scratch, Cancellation cancellation, Call call) {
+        Catalog catalog,
+        SnapshotRestore request,
+        Optional<SnapshotRestore.Preview> plan,
+        Exec exec,
+        Path scratch,
+        Cancellation cancellation,
+        Call call) {
     static final String LIVE = SnapshotMounts.LIVE;
     static final String SOURCE = ".source";
 
@@ -105,23 +118,75 @@ record RestoreSteps(
                     .sorted()
                     .toList();
             boolean alters = replaces && changes.written() + changes.deleted() > 0;
+            boolean oneFile = alters && isOneFile(source, live);
+            List<String> stops = alters && !oneFile ? stops(live, changes) : List.of();
+            requireNoInitiators(stops);
             return new SnapshotRestore.Preview(
                     changes.written(),
                     changes.deleted(),
-                    alters ? stops(live) : List.of(),
+                    stops,
                     kept,
                     alters,
                     hasRoomToSave(changes, live, alters),
-                    catalog.predatesVolume(request.snapshot(), call));
+                    catalog.predatesVolume(request.snapshot(), call),
+                    oneFile,
+                    Optional.of(changes.names()));
         });
     }
 
-    private List<String> stops(Tree live) throws IOException, HostException {
-        List<String> concerned = catalog.log().concerned(request.resources(), request.to());
+    /** Whether one plain file is restored, and there is room for it beside the present one and its saved copy. */
+    private boolean isOneFile(Tree source, Tree live) throws IOException, HostException {
+        Inode wanted = source.find(path());
+        Inode found = live.find(to());
+        return wanted.isFile()
+                && found.isFile()
+                && !found.isLinked()
+                && !resources("lun:").contains(to())
+                && (clones()
+                        || live.at(Tree.parent(to())).toFile().getUsableSpace()
+                                > wanted.size() + (catalog.savesFiles() ? found.size() : 0) + 2 * RESERVE);
+    }
+
+    private boolean clones() throws HostException {
+        return !catalog.savesFiles() && catalog.store() instanceof BtrfsVolume;
+    }
+
+    private void requireNoInitiators(List<String> stops) throws HostException {
+        for (String name : stops) {
+            if (name.startsWith("lun:") && !request.ignoreInitiators()) {
+                Path file =
+                        new Tree(catalog.root()).at(Path.of(request.resources().getOrDefault(name, "/")));
+                List<String> initiators =
+                        catalog.access().initiators(catalog.group(), file, call.atMost(Duration.ofSeconds(10)));
+                if (!initiators.isEmpty()) {
+                    throw new VolumeSnapshots.Refused(Lun.inUse(name, initiators));
+                }
+            }
+        }
+    }
+
+    /** The files of the LUNs that had not changed when the restore began. They stay online, so they must not be written. */
+    private Set<Path> servedLuns() throws HostException {
+        RestoreLog log = catalog.log();
+        return request.resources().entrySet().stream()
+                .filter(lun -> lun.getKey().startsWith("lun:")
+                        && !request.skipped().contains(lun.getKey())
+                        && plan.filter(known -> !known.stops().contains(lun.getKey()))
+                                .isPresent())
+                .flatMap(lun -> log.places(lun.getValue()))
+                .collect(Collectors.toSet());
+    }
+
+    private List<String> stops(Tree live, Changes changes) throws IOException, HostException {
+        RestoreLog log = catalog.log();
+        List<String> concerned = log.concerned(request.resources(), request.to());
         // Restoring a file with hard links stops all shares, because its other links can be in any of them.
         boolean linked = live.find(to()).isLinked() && !resources("lun:").contains(to());
         return request.resources().keySet().stream()
                 .filter(name -> concerned.contains(name) || (linked && !name.startsWith("lun:")))
+                .filter(name -> !name.startsWith("lun:")
+                        || log.places(request.resources().getOrDefault(name, "/"))
+                                .anyMatch(changes.changedLuns()::contains))
                 .filter(name -> !request.skipped().contains(name))
                 .sorted()
                 .toList();
@@ -132,8 +197,10 @@ record RestoreSteps(
         if (!source.find(path()).exists()) {
             String advice = source.find(Path.of("/data", shown)).exists()
                     ? "; did you mean data/" + shown + "?"
-                    : "; to browse it, run: sfo snapshot mount " + request.group() + "/" + request.volume() + " "
-                            + SnapshotName.shown(request.snapshot());
+                    : request.source().isPresent()
+                            ? ""
+                            : "; to browse it, run: sfo snapshot mount " + request.group() + "/" + request.volume()
+                                    + " " + SnapshotName.shown(request.snapshot());
             throw Invalid.notFound(
                     "path",
                     shown,
@@ -163,6 +230,12 @@ record RestoreSteps(
     private Set<Path> foreignMounts(Tree source) throws HostException {
         Set<Path> mounts = new HashSet<>(catalog.access().mountsBelow(catalog.root()));
         mounts.removeAll(catalog.access().mountsBelow(source.root()));
+        if (Catalog.isFetched(request.snapshot())) {
+            // Fetched files have a plain directory in place of a child dataset.
+            catalog.access().mountsBelow(catalog.point(LIVE)).stream()
+                    .filter(child -> Files.isDirectory(source.at(child), LinkOption.NOFOLLOW_LINKS))
+                    .forEach(mounts::remove);
+        }
         mounts.removeIf(mount -> mount.toString().contains("/.zfs/"));
         return mounts;
     }
@@ -170,7 +243,7 @@ record RestoreSteps(
     private boolean hasRoomToSave(Changes changes, Tree live, boolean replaces) throws IOException, HostException {
         long free = live.at(nearestDirectory(live, to())).toFile().getUsableSpace();
         long toSave =
-                RESERVE + (catalog.hasImages() ? changes.replacedBytes() + changes.growth() : changes.writtenBytes());
+                RESERVE + (catalog.savesFiles() ? changes.replacedBytes() + changes.growth() : changes.writtenBytes());
         String grow = "free up space, or enlarge the volume";
         if (free < changes.growth()) {
             throw noRoom("the restored data", changes.growth(), free, grow);
@@ -215,10 +288,14 @@ record RestoreSteps(
     private Changes inPlace(String snapshot, Tree source, Tree live) throws IOException, HostException {
         Set<Path> excluded = internal();
         excluded.addAll(foreignMounts(source));
+        excluded.addAll(servedLuns());
+        boolean fetched = Catalog.isFetched(snapshot);
         return find(new Selection(
                 source,
                 catalog.takenAt(snapshot, call),
-                catalog.isSavedFiles(snapshot) ? Optional.of(catalog.savedAbsences(snapshot)) : Optional.empty(),
+                catalog.isSavedFiles(snapshot) && !fetched
+                        ? Optional.of(catalog.savedAbsences(snapshot))
+                        : Optional.empty(),
                 live,
                 path(),
                 excluded,
@@ -226,8 +303,13 @@ record RestoreSteps(
                 // A rollback protects no paths, so that it can remove a share or LUN that the restore has half created.
                 snapshot.equals(request.snapshot()) ? resources("") : Set.of(),
                 resources("lun:"),
-                catalog.store() instanceof BtrfsVolume,
-                catalog.access().hints(catalog.store(), catalog.root(), snapshot, cancellation, call)));
+                clones(),
+                fetched
+                        ? new ByContent(source, live, catalog.place().keepsOwners())
+                        : catalog.savesFiles()
+                                ? Hints.NONE
+                                : catalog.access()
+                                        .hints(catalog.store(), catalog.root(), snapshot, cancellation, call)));
     }
 
     private Changes toStaging(Tree source, Path staging) throws IOException, HostException {
@@ -240,7 +322,7 @@ record RestoreSteps(
                 internal(),
                 Set.of(),
                 Set.of(),
-                catalog.store() instanceof BtrfsVolume,
+                clones(),
                 Hints.NONE));
     }
 
@@ -250,7 +332,7 @@ record RestoreSteps(
 
     void save(String undo) throws IOException, HostException {
         catalog.remove(undo, cancellation, call);
-        if (!catalog.hasImages()) {
+        if (!catalog.savesFiles()) {
             catalog.store().take(undo, call);
             return;
         }
@@ -265,17 +347,26 @@ record RestoreSteps(
 
     /** Makes the destination equal to a snapshot. */
     void replace(String snapshot) throws IOException, HostException {
+        if (plan.orElseThrow().oneFile()) {
+            stage(snapshot);
+            unstage(true);
+            return;
+        }
         withViews(snapshot, (source, live) -> {
-            copier().apply(inPlace(snapshot, source, live));
+            Changes changes = inPlace(snapshot, source, live);
+            copier().apply(changes);
             for (Map.Entry<String, Long> lun : request.lunBytes().entrySet()) {
                 Path file = Path.of(lun.getKey());
                 // If the LUN has grown since the snapshot, extend the restored file to the LUN's current size.
-                if (file.startsWith(path())
+                if (changes.changedLuns().contains(file)
                         && live.find(file).isFile()
                         && live.find(file).size() < lun.getValue()) {
                     try (SparseFile open = SparseFile.writing(live.at(file))) {
                         open.resize(lun.getValue());
                     }
+                }
+                if (changes.changedLuns().contains(file) && live.find(file).isFile() && catalog.savesFiles()) {
+                    SparseFile.allocate(live.at(file));
                 }
             }
             return snapshot;
@@ -292,9 +383,9 @@ record RestoreSteps(
         return live.at(top).resolve(".sfo/restoring");
     }
 
-    /** Copies the data to a staging directory that clients cannot see. Used if the restore replaces nothing. */
-    void stage() throws IOException, HostException {
-        withViews(request.snapshot(), (source, live) -> {
+    /** Copies the data to a staging directory that clients cannot see. Used if the restore replaces one file or nothing. */
+    void stage(String snapshot) throws IOException, HostException {
+        withViews(snapshot, (source, live) -> {
             Path staging = staging(live);
             Tree.delete(staging, cancellation);
             Tree.createPrivateDirectory(staging);
@@ -315,7 +406,7 @@ record RestoreSteps(
                 exec.need(
                         call,
                         "mv",
-                        "--no-clobber",
+                        plan.orElseThrow().oneFile() ? "--force" : "--no-clobber",
                         "--no-target-directory",
                         staging.at(path()).toString(),
                         live.at(to()).toString());

@@ -55,6 +55,11 @@ public interface SnapshotAccess {
         return Hints.NONE;
     }
 
+    /** The initiators that are logged in to the target which serves this file. */
+    default List<String> initiators(String group, Path lun, Call call) throws HostException {
+        return List.of();
+    }
+
     /** Makes the changes to the volume durable, also on a synchronous replica. */
     void flush(String group, String volume, Call call) throws HostException;
 

@@ -66,7 +66,7 @@ final class VolumeLock implements Cancellation {
 
     @Override
     public void check() throws TakenAway {
-        if (closed || cancelled) {
+        if (isCancelled()) {
             throw new TakenAway("this appliance is releasing the volume");
         }
     }
@@ -84,5 +84,9 @@ final class VolumeLock implements Cancellation {
 
     void open() {
         closed = false;
+    }
+
+    boolean isCancelled() {
+        return closed || cancelled;
     }
 }

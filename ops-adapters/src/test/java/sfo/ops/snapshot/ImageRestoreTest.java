@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import sfo.ops.api.Call;
+import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.exec.Exec;
 import sfo.ops.server.UnitAdapter;
 import sfo.ops.snapshot.files.Changes;
@@ -25,6 +26,7 @@ import sfo.protocol.model.Claim;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
+import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
 
@@ -174,5 +176,27 @@ class ImageRestoreTest extends RestoreContract {
         killAt("copy", request(SNAPSHOT, "/data", "/copy", false));
         units.apply(unit, call());
         assertThat(started).as("during a restore that replaces nothing").exists();
+    }
+
+    @Test
+    void sendsOnePathOfAnImageOrAllOfIt() throws Exception {
+        onVolume("setfacl -m u:7:rw data/docs/letter; chown 5 data/docs");
+        snapshot();
+        String then = dump();
+        onVolume("rm -r data/docs/*");
+        long[] sent = {0};
+        VolumeSnapshots.Fetch fetch = host.unpacking(offset -> {
+            sent[0] = offset;
+            return host.readPart(new ImagePartRequest("g", "tank", SNAPSHOT, "/data/docs", offset));
+        });
+        assertThat(host.restoreFetched(
+                                request("", "/data/docs", "/data/docs", false), "monday", fetch, false, news -> {})
+                        .exit())
+                .isEqualTo(ExitCode.DONE);
+        assertThat(dump()).isEqualTo(then);
+        assertThat(sent[0]).isLessThan(1 << 20);
+        host.receiveImage(
+                "g", "tank", "copy", offset -> host.readPart(new ImagePartRequest("g", "tank", SNAPSHOT, "", offset)));
+        run("cmp", dir.resolve("images/g.tank@copy"), dir.resolve("images/g.tank@" + SNAPSHOT));
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import sfo.ops.Sandbox;
+import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.exec.Exec;
@@ -65,6 +67,7 @@ abstract class RestoreContract extends Sandbox {
     private final MountedVolumes place = new MountedVolumes(exec, (group, volume) -> root, (group, volume) -> images);
     HostSnapshots host;
     boolean uncheckedMembers;
+    private List<String> initiators = List.of();
     private long lunBytes = 8 << 20;
 
     abstract void mountVolume() throws Exception;
@@ -87,7 +90,17 @@ abstract class RestoreContract extends Sandbox {
                 "a",
                 exec,
                 place,
-                new LinuxSnapshotAccess(exec, (group, volume) -> root, (group, names) -> true),
+                new LinuxSnapshotAccess(exec, (group, volume) -> root, new LinuxSnapshotAccess.Servers() {
+                    @Override
+                    public boolean areCurrent(String group, List<String> names) {
+                        return true;
+                    }
+
+                    @Override
+                    public List<String> initiators(String group, Path lun, Call call) {
+                        return initiators;
+                    }
+                }),
                 dir.resolve("scratch"),
                 Optional.of(new Faults(dir.resolve("faults"), () -> {
                     throw new Killed();
@@ -352,6 +365,82 @@ abstract class RestoreContract extends Sandbox {
                 assertThat(onVolume("cksum luns/vm")).isEqualTo(then);
             }
         }
+    }
+
+    @Test
+    void oneFileIsReplacedInOneStepWhileItsShareIsServed() throws Exception {
+        snapshot();
+        onVolume("echo new >data/docs/letter");
+        SnapshotRestore request = request(SNAPSHOT, "/data/docs/letter", "/data/docs/letter", false);
+        assertThat(host.preview(request).names())
+                .contains(new SnapshotRestore.Names(List.of("data/docs/letter"), List.of()));
+        killAt("save", request);
+        assertThat(offline()).isEmpty();
+        assertThat(resume()).isEqualTo(RestoreState.Stage.DONE);
+        assertThat(root.resolve("data/docs/letter")).hasContent("old");
+        undo("/data/docs/letter");
+        assertThat(root.resolve("data/docs/letter")).hasContent("new");
+    }
+
+    @Test
+    void aLunIsNotWrittenUnderItsInitiator() throws Exception {
+        String snapshot =
+                new SnapshotName("later", SnapshotView.MANUAL, Instant.now().plusSeconds(5)).id();
+        host.create("g", "tank", snapshot);
+        initiators = List.of("iqn.2027-01.example:host");
+        onVolume("echo new >other/file");
+        killAt("stop", request(snapshot, "/", "/", false));
+        assertThat(offline()).containsExactly("nfs:n", "smb:s");
+        until(() -> !onVolume("printf later 1<>luns/vm; sync luns/vm; stat -c %z luns/vm")
+                        .isEmpty()
+                && Files.getLastModifiedTime(root.resolve("luns/vm"))
+                        .toInstant()
+                        .isAfter(latest().started()));
+        assertThat(resume()).isEqualTo(RestoreState.Stage.DONE);
+        assertThat(onVolume("cat other/file; head -c 5 luns/vm")).isEqualTo("old\nlater");
+        assertRefused(ReasonCode.LUN_IN_USE, () -> attempt(request(snapshot, "/luns/vm", "/luns/vm", true)));
+    }
+
+    @Test
+    void restoresFetchedFilesAndThenRemovesThem() throws Exception {
+        onVolume("echo same >data/same; mkdir ../remote; cp -a data ../remote");
+        String then = dump();
+        onVolume(
+                "touch -r data/docs/letter ../time; echo new | tee data/docs/letter data/extra; touch -r ../time data/docs/letter");
+        String now = dump();
+        VolumeSnapshots.Fetch fetch = download -> run("cp", "-a", dir.resolve("remote/data"), download.directory());
+        SnapshotRestore request = request("", "/data", "/data", false);
+        Answer preview = host.restoreFetched(request, "the copy", fetch, true, news -> {});
+        assertThat(((SnapshotRestore.Preview) preview.body().orElseThrow()).names())
+                .contains(new SnapshotRestore.Names(List.of("data/docs/letter"), List.of("data/extra")));
+        assertThat(dump()).isEqualTo(now);
+        Files.writeString(dir.resolve("faults/restore-save"), "after die");
+        assertThatThrownBy(() -> host.restoreFetched(request, "the copy", fetch, false, news -> {}))
+                .isInstanceOf(Killed.class);
+        startAgent();
+        assertThat(resume()).isEqualTo(RestoreState.Stage.DONE);
+        assertThat(dump()).isEqualTo(then);
+        assertThat(onVolume("ls -A .sfo/replaced")).doesNotContain("fetched");
+        undo("/data");
+        assertThat(dump()).isEqualTo(now);
+    }
+
+    @Test
+    void anUndoSnapshotExpiresOnlyIfTheClockAndTheDaysOfServiceAgree() throws Exception {
+        snapshot();
+        onVolume("echo new >data/docs/letter");
+        restore("/data");
+        String undo = latest().undo().orElseThrow();
+        Catalog catalog = new Catalog(
+                place, new LinuxSnapshotAccess(exec, (group, volume) -> root, (group, names) -> true), "g", "tank");
+        Instant nextYear = Instant.now().plus(Duration.ofDays(365));
+        new UndoExpiry(catalog).countDay(nextYear, () -> {}, call());
+        for (int day = 0; day < UndoExpiry.DAYS; day++) {
+            new UndoExpiry(catalog).countDay(Instant.now(), () -> {}, call());
+        }
+        assertThat(catalog.ids(call())).contains(undo);
+        new UndoExpiry(catalog).countDay(nextYear, () -> {}, call());
+        assertThat(catalog.ids(call())).containsExactly(SNAPSHOT);
     }
 
     private static long bytesRead() throws IOException {

@@ -16,6 +16,8 @@ import sfo.protocol.model.Claim;
  * @param skipped the resources that the operator has left out of service
  * @param acceptLoss whether to go ahead if there is no room to save what is replaced
  * @param uncheckedMembers true if a member did not answer, so it might be running a release that ignores the restore
+ * @param ignoreInitiators whether to replace a LUN although initiators are logged in
+ * @param source what the operator named, if the snapshot stands for files that were fetched from another host
  */
 public record SnapshotRestore(
         String group,
@@ -30,7 +32,67 @@ public record SnapshotRestore(
         boolean acceptLoss,
         boolean uncheckedMembers,
         Claim claim,
-        Requests.Operator by) {
+        Requests.Operator by,
+        boolean ignoreInitiators,
+        Optional<String> source) {
+    /** The constructor of version 0.3.0, kept for compatibility. */
+    public SnapshotRestore(
+            String group,
+            String volume,
+            String snapshot,
+            String path,
+            String to,
+            Map<String, String> resources,
+            Map<String, Long> lunBytes,
+            List<String> skipped,
+            List<String> units,
+            boolean acceptLoss,
+            boolean uncheckedMembers,
+            Claim claim,
+            Requests.Operator by) {
+        this(
+                group,
+                volume,
+                snapshot,
+                path,
+                to,
+                resources,
+                lunBytes,
+                skipped,
+                units,
+                acceptLoss,
+                uncheckedMembers,
+                claim,
+                by,
+                false,
+                Optional.empty());
+    }
+
+    /** The same request, for the files that are fetched under this name. */
+    public SnapshotRestore fetching(String id, String from) {
+        return new SnapshotRestore(
+                group,
+                volume,
+                id,
+                path,
+                to,
+                resources,
+                lunBytes,
+                skipped,
+                units,
+                acceptLoss,
+                uncheckedMembers,
+                claim,
+                by,
+                ignoreInitiators,
+                Optional.of(from));
+    }
+
+    /** The first of the paths that a restore writes and deletes, from the volume's root and without the leading slash. */
+    public record Names(List<String> written, List<String> deleted) {
+        public static final int MOST = 200;
+    }
+
     /** The entries of a volume's root that a restore never touches. */
     public static final List<String> INTERNAL =
             List.of(".sfo", ".snapshots", ".zfs", "lost+found", "aquota.user", "aquota.group");
@@ -44,6 +106,7 @@ public record SnapshotRestore(
      * @param replaces whether the destination exists
      * @param saves whether the restore first saves the data that it replaces
      * @param earlierVolume whether the snapshot is of a destroyed volume with the same name
+     * @param oneFile whether one file is replaced in a single step, while its shares are served
      */
     public record Preview(
             long written,
@@ -52,7 +115,21 @@ public record SnapshotRestore(
             List<String> kept,
             boolean replaces,
             boolean saves,
-            boolean earlierVolume) {
+            boolean earlierVolume,
+            boolean oneFile,
+            Optional<Names> names) {
+        /** The constructor of version 0.3.0, kept for compatibility. */
+        public Preview(
+                long written,
+                long deleted,
+                List<String> stops,
+                List<String> kept,
+                boolean replaces,
+                boolean saves,
+                boolean earlierVolume) {
+            this(written, deleted, stops, kept, replaces, saves, earlierVolume, false, Optional.empty());
+        }
+
         public boolean changesNothing() {
             return written + deleted == 0;
         }

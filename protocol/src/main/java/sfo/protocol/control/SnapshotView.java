@@ -11,6 +11,8 @@ import java.util.Optional;
  * @param service the auto-service that took it
  * @param appliance where the image is; empty if the snapshot is on the volume
  * @param id its name in the file system, which commands accept too
+ * @param bytes the space that destroying it would free; empty if that was not measured
+ * @param path what the restore replaced whose undo this snapshot is, from the volume's root
  */
 public record SnapshotView(
         String group,
@@ -21,7 +23,9 @@ public record SnapshotView(
         Optional<String> service,
         Optional<String> appliance,
         Optional<String> mountedAt,
-        String id) {
+        String id,
+        Optional<Long> bytes,
+        Optional<String> path) {
     public static final String MANUAL = "manual";
     public static final String SCHEDULED = "scheduled";
     public static final String SYNC = "sync";
@@ -29,6 +33,35 @@ public record SnapshotView(
     public static final String RESTORE = "restore";
 
     public static final String OTHER = "other";
+
+    /** The constructor of version 0.3.0, kept for compatibility. */
+    public SnapshotView(
+            String group,
+            String volume,
+            String name,
+            Instant takenAt,
+            String origin,
+            Optional<String> service,
+            Optional<String> appliance,
+            Optional<String> mountedAt,
+            String id) {
+        this(
+                group,
+                volume,
+                name,
+                takenAt,
+                origin,
+                service,
+                appliance,
+                mountedAt,
+                id,
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    public SnapshotView withDetails(Optional<Long> size, Optional<String> undoes) {
+        return new SnapshotView(group, volume, name, takenAt, origin, service, appliance, mountedAt, id, size, undoes);
+    }
 
     public SnapshotView {
         Objects.requireNonNull(group, "group");

@@ -311,6 +311,16 @@ public enum ReasonCode {
             "The volume has no room for the restored data, or to save what it replaces",
             "Free up space. `--accept-loss` restores without saving",
             Weight.BLOCKS),
+    LUN_IN_USE(
+            Area.STORAGE,
+            "An initiator is logged in to a LUN whose data would be replaced",
+            "Unmount the LUN and log out. `--ignore-initiators` goes ahead, and can corrupt a mounted file system",
+            Weight.BLOCKS),
+    SNAPSHOTS_FILL_VOLUME(
+            Area.STORAGE,
+            "A volume is at least 80% full, and snapshots hold at least a tenth of it",
+            "Destroy snapshots, shorten their retention, or enlarge the volume",
+            Weight.WARNS),
     SNAPSHOT_IN_USE(
             Area.STORAGE,
             "The snapshot is mounted, or a restore or a sync needs it",
@@ -589,6 +599,12 @@ public enum ReasonCode {
             "After a move or undo, a share, LUN or unit would be offline, or domain users could not log in",
             "Repair or remove it, or add `--force`",
             Weight.BLOCKS),
+
+    CONFIG_EDITED(
+            Area.HOST,
+            "A server's generated configuration file was edited. The next change or move discards the edit",
+            "Make the change with `sfo share set`",
+            Weight.WARNS),
     SHARE_UNWRITABLE(
             Area.HOST,
             "Only root can write to the directory of a writable share, and no client acts as root",

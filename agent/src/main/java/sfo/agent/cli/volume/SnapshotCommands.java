@@ -11,9 +11,11 @@ import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
+import sfo.agent.cli.render.MirrorTable;
 import sfo.agent.cli.render.Table;
 import sfo.agent.operations.SnapshotOperations;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.control.Views;
 
@@ -32,14 +34,28 @@ import sfo.protocol.control.Views;
         })
 public final class SnapshotCommands extends CommandGroup {
     abstract static class OnVolume extends Subcommand {
-        @Parameters(index = "0", paramLabel = "[GROUP/]VOLUME", description = "The volume.")
+        @Parameters(
+                index = "0",
+                paramLabel = "[GROUP/]VOLUME",
+                description = "The volume, or a group that has only one.")
         String volumeName = "";
 
         abstract Answer run(SnapshotOperations snapshots, String group, String volume);
 
         @Override
         protected final Answer run() {
-            CdpCommands.Found found = CdpCommands.OnVolume.find(volumeName, groups());
+            List<Views.GroupView> groups = groups();
+            boolean namesVolume = groups.stream()
+                    .anyMatch(view -> view.definition().volume(volumeName).isPresent());
+            String named = groups.stream()
+                    .map(Views.GroupView::definition)
+                    .filter(group -> !namesVolume
+                            && group.name().equals(volumeName)
+                            && group.volumes().size() == 1)
+                    .map(group -> group.name() + "/" + group.volumes().get(0).name())
+                    .findFirst()
+                    .orElse(volumeName);
+            CdpCommands.Found found = CdpCommands.OnVolume.find(named, groups);
             return run(operations().snapshots(), found.group().name(), found.volume());
         }
     }
@@ -51,7 +67,10 @@ public final class SnapshotCommands extends CommandGroup {
 
     @Command(
             name = "list",
-            description = "List the manual and scheduled snapshots on all members, oldest first.",
+            description = {
+                "List the manual and scheduled snapshots on all members, oldest first.",
+                "SIZE is what destroying that snapshot alone would free. Data that several snapshots hold is in none of their sizes."
+            },
             footer = {"", "Example: sfo snapshot list g1/tank"})
     static final class ListAll extends Look {
         @Parameters(arity = "0..1", paramLabel = "GROUP[/VOLUME]", description = "Show only this group or volume.")
@@ -70,7 +89,7 @@ public final class SnapshotCommands extends CommandGroup {
             List<SnapshotView> all = new ArrayList<>();
             for (CdpCommands.Found found : volumes) {
                 SnapshotOperations.Listing listing =
-                        session().await(operations().snapshots().list(found.group(), found.volume()));
+                        session().await(operations().snapshots().listInDetail(found.group(), found.volume()));
                 all.addAll(listing.snapshots());
                 listing.missing().forEach(why -> session().console.err("warning: " + why.text() + "\n"));
             }
@@ -85,7 +104,7 @@ public final class SnapshotCommands extends CommandGroup {
         protected String render(Object body) {
             List<SnapshotView> all =
                     ((List<?>) body).stream().map(SnapshotView.class::cast).toList();
-            Table table = new Table("").row("VOLUME", "NAME", "TAKEN (UTC)", "ORIGIN", "ON");
+            Table table = new Table("").row("VOLUME", "NAME", "TAKEN (UTC)", "ORIGIN", "ON", "SIZE");
             for (SnapshotView view : all) {
                 table.row(
                         view.group() + "/" + view.volume(),
@@ -94,7 +113,11 @@ public final class SnapshotCommands extends CommandGroup {
                                 .withZone(ZoneOffset.UTC)
                                 .format(view.takenAt()),
                         view.origin(),
-                        view.appliance().orElse("volume"));
+                        view.appliance().orElse("volume"),
+                        view.bytes().map(MirrorTable::size).orElse("-"));
+                view.path()
+                        .ifPresent(path -> table.note(
+                                "undoes the restore of " + (path.equals("/") ? "the volume" : path.substring(1))));
                 view.mountedAt().ifPresent(point -> table.note("mounted at " + point));
             }
             return all.isEmpty() ? "" : table.text(session().console.width());
@@ -161,18 +184,36 @@ public final class SnapshotCommands extends CommandGroup {
 
     @Command(
             name = "destroy",
-            description = "Delete a snapshot.",
+            description = "Delete snapshots.",
             footer = {"", "Example: sfo snapshot destroy g1/tank before-upgrade"})
-    static final class Destroy extends OnSnapshot {
+    static final class Destroy extends OnVolume {
+        @Parameters(index = "1..*", arity = "1..*", paramLabel = "NAME", description = "The snapshots' names.")
+        List<String> names = new ArrayList<>();
+
         @Override
         Answer run(SnapshotOperations snapshots, String group, String volume) {
-            return session()
-                            .confirmed(
-                                    "Destroy snapshot " + name + " of " + group + "/" + volume
-                                            + "? This cannot be undone.",
-                                    yes)
-                    ? session().await(snapshots.destroy(group, volume, name, operator()))
-                    : Session.unchanged();
+            if (!session()
+                    .confirmed(
+                            "Destroy snapshot " + String.join(", ", names) + " of " + group + "/" + volume
+                                    + "? This cannot be undone.",
+                            yes)) {
+                return Session.unchanged();
+            }
+            List<String> done = new ArrayList<>();
+            for (String name : names) {
+                Answer answer = session().await(snapshots.destroy(group, volume, name, operator()));
+                if (answer.exit() != ExitCode.DONE) {
+                    return done.isEmpty()
+                            ? answer
+                            : Answer.of(
+                                            ExitCode.NEEDS_ATTENTION,
+                                            String.join(" ", done) + " Snapshot " + name
+                                                    + " and those after it were not destroyed.")
+                                    .besides(answer.reasons());
+                }
+                done.add(answer.text());
+            }
+            return Answer.done(String.join("\n", done));
         }
     }
 }

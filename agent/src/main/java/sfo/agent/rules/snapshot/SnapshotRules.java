@@ -7,6 +7,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.agent.rules.definition.SkipRules;
@@ -33,9 +36,22 @@ public final class SnapshotRules {
 
     private SnapshotRules() {}
 
-    /** The arguments of a restore, as the operator typed them. */
+    /**
+     * The arguments of a restore, as the operator typed them.
+     *
+     * @param from an off-site copy; {@code snapshot} is then the time of one of its states
+     */
     public record Arguments(
-            String snapshot, Optional<String> path, Optional<String> lun, Optional<String> to, boolean acceptLoss) {}
+            String snapshot,
+            Optional<String> path,
+            Optional<String> lun,
+            Optional<String> to,
+            boolean acceptLoss,
+            boolean ignoreInitiators,
+            Optional<String> from) {}
+
+    /** @param isDirectory tests a path from the volume's root */
+    public record Mount(String point, Predicate<String> isDirectory) {}
 
     /** The stored name of a new snapshot. */
     public static String newId(String name, List<SnapshotView> existing, Instant now) {
@@ -103,25 +119,41 @@ public final class SnapshotRules {
 
     public static SnapshotRestore request(
             GroupDefinition group,
-            SnapshotView snapshot,
+            String volume,
+            String snapshot,
             Arguments typed,
-            String mountPoint,
+            Mount mount,
             Claim claim,
             List<String> skipped,
             List<Views.SurveyView> members,
             Requests.Operator by) {
-        Map<String, String> resources =
-                new TreeMap<>(ResourceNames.paths(group.shares(), group.targets(), snapshot.volume()));
+        Map<String, String> resources = new TreeMap<>(ResourceNames.paths(group.shares(), group.targets(), volume));
         resources.replaceAll((name, place) -> normalized(place));
         Map<String, Long> lunBytes = group.targets().stream()
                 .flatMap(target -> target.luns().stream())
-                .filter(lun -> lun.volume().equals(snapshot.volume()))
+                .filter(lun -> lun.volume().equals(volume))
                 .collect(Collectors.toMap(lun -> normalized(lun.path()), Lun::bytes, Math::max));
         String path = typed.lun()
                 .map(lun -> lunPath(lun, resources))
-                .or(() -> typed.path().map(text -> path("--path", text, mountPoint)))
+                .or(() -> typed.path()
+                        .map(text -> path(
+                                "--path",
+                                text.replaceFirst(
+                                        "^" + Pattern.quote(mount.point() + "@") + "[^/]+",
+                                        Matcher.quoteReplacement(mount.point())),
+                                mount.point())))
                 .orElse("/");
-        String to = typed.to().map(text -> path("--to", text, mountPoint)).orElse(path);
+        // As with cp, a directory receives the path under its own name.
+        String to = typed.to()
+                .map(text -> {
+                    String named = path("--to", text, mount.point());
+                    return !named.equals(path)
+                                    && (text.endsWith("/")
+                                            || mount.isDirectory().test(named))
+                            ? normalized(named + path.substring(path.lastIndexOf('/')))
+                            : named;
+                })
+                .orElse(path);
         if (typed.to().isPresent() && to.equals(path)) {
             throw new Invalid(
                     "--to",
@@ -129,12 +161,12 @@ public final class SnapshotRules {
                     "another path than the one to restore; to restore in place, leave out --to");
         }
         GroupDefinition served = SkipRules.without(group, skipped);
-        Set<String> online = ResourceNames.paths(served.shares(), served.targets(), snapshot.volume())
-                .keySet();
+        Set<String> online =
+                ResourceNames.paths(served.shares(), served.targets(), volume).keySet();
         return new SnapshotRestore(
                 group.name(),
-                snapshot.volume(),
-                snapshot.id(),
+                volume,
+                snapshot,
                 path,
                 to,
                 resources,
@@ -146,7 +178,9 @@ public final class SnapshotRules {
                 typed.acceptLoss(),
                 members.size() < group.members().size(),
                 claim,
-                by);
+                by,
+                typed.ignoreInitiators(),
+                Optional.empty());
     }
 
     private static String lunPath(String lun, Map<String, String> resources) {

@@ -1,6 +1,5 @@
 package sfo.ops.offsite.restore;
 
-import sfo.ops.api.VolumeSnapshots;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -14,11 +13,13 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies;
+import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
 import sfo.ops.iscsi.ChapSecrets;
 import sfo.ops.offsite.RestoreMark;
 import sfo.ops.server.RunFiles;
+import sfo.ops.snapshot.files.SparseFile;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapshotVolume;
@@ -46,21 +47,42 @@ public record VolumeRestores(Exec exec, Zfs zfs, Place place, RunningRestores ru
     }
 
     @Override
-    public List<SiteCopies.Copy> find(String group, String location, Call call) throws HostException { return find(group, location, false, call); }
+    public List<SiteCopies.Copy> find(String group, String location, Call call) throws HostException {
+        return find(group, location, false, call);
+    }
 
-@Override public List<SiteCopies.Copy> states(String group, String location, Call call) throws HostException { return find(group, location, true, call); }
+    @Override
+    public List<SiteCopies.Copy> states(String group, String location, Call call) throws HostException {
+        return find(group, location, true, call);
+    }
 
-@Override public void fetch(SiteCopies.Copy copy, String path, boolean acceptLoss, VolumeSnapshots.Download download) throws HostException {
-String top = copy.manifest().directory();
-source(copy.location()).fetch(copy, Path.of("/", top).relativize(Path.of("/", path)).toString(), CopySource.Target.directory(download.directory(), top), acceptLoss, download::check, download.call()); }
+    @Override
+    public void fetch(SiteCopies.Copy copy, String path, boolean acceptLoss, VolumeSnapshots.Download download)
+            throws HostException {
+        String top = copy.manifest().directory();
+        source(copy.location())
+                .fetch(
+                        copy,
+                        Path.of("/", top).relativize(Path.of("/", path)).toString(),
+                        CopySource.Target.directory(download.directory(), top),
+                        acceptLoss,
+                        download::check,
+                        download.call());
+    }
 
-/** Advice for an operator who has named a directory inside a copy. */
-private Optional<String> enclosingCopy(String location, Call call) {
-String parent = location.replaceFirst("/[^/]+/?$", "");
-try { return source(parent).find(call).stream().findAny().map(any -> location + " is a directory inside a copy. Name the copy itself: --from " + parent); }
-catch (HostException | Invalid none) { return Optional.empty(); } }
+    /** Advice for an operator who has named a directory inside a copy. */
+    private Optional<String> enclosingCopy(String location, Call call) {
+        String parent = location.replaceFirst("/[^/]+/?$", "");
+        try {
+            return source(parent).find(call).stream()
+                    .findAny()
+                    .map(any -> location + " is a directory inside a copy. Name the copy itself: --from " + parent);
+        } catch (HostException | Invalid none) {
+            return Optional.empty();
+        }
+    }
 
-private List<SiteCopies.Copy> find(String group, String location, boolean earlier, Call call) throws HostException {
+    private List<SiteCopies.Copy> find(String group, String location, boolean earlier, Call call) throws HostException {
         if (!VolumeServices.lacks().isEmpty()) {
             throw new HostException("this appliance lacks " + String.join(", ", VolumeServices.lacks()));
         }
@@ -75,7 +97,10 @@ private List<SiteCopies.Copy> find(String group, String location, boolean earlie
             throw new HostException("cannot read " + location + ": " + e.getMessage(), e);
         }
         if (all.isEmpty()) {
-            throw new HostException(enclosingCopy(location, call).orElse(location + " has no copy with a group's definition. It is not the destination of a sync, its first sync did not finish, or release 0.2.0 or earlier wrote it. If the old group still runs, upgrade it and run the sync again. " + BY_HAND));
+            throw new HostException(enclosingCopy(location, call)
+                    .orElse(location
+                            + " has no copy with a group's definition. It is not the destination of a sync, its first sync did not finish, or release 0.2.0 or earlier wrote it. If the old group still runs, upgrade it and run the sync again. "
+                            + BY_HAND));
         }
         List<SiteCopies.Copy> own = all.stream()
                 .filter(copy -> copy.manifest().group().name().equals(group))
@@ -159,14 +184,31 @@ private List<SiteCopies.Copy> find(String group, String location, boolean earlie
         List<String> digests =
                 copies.stream().map(copy -> copy.manifest().digest()).toList();
         boolean resumes = RestoreMark.read(root).orElseThrow().copies().equals(digests);
-if (content == SiteCopies.Content.COPIED && resumes) {
+        if (content == SiteCopies.Content.COPIED && resumes) {
             return;
         }
         String origin = origin(volume.name(), copies);
         mark(group.name(), volume.name(), new RestoreMark(origin, digests, SiteCopies.Content.COPYING));
-        
-for (SiteCopies.Copy copy : copies) {
-            source(copy.location()).restore(copy, new CopySource.Target(group, volume, root, resumes, () -> running.requireNotStopping(group.name())), call);
+
+        for (SiteCopies.Copy copy : copies) {
+            source(copy.location())
+                    .restore(
+                            copy,
+                            new CopySource.Target(
+                                    group, volume, root, resumes, () -> running.requireNotStopping(group.name())),
+                            call);
+        }
+        for (Lun lun : copies.stream()
+                .flatMap(copy -> copy.manifest().group().targets().stream())
+                .flatMap(target -> target.luns().stream())
+                .toList()) {
+            if (lun.volume().equals(volume.name()) && !volume.hasPool() && lunBytes(group.name(), lun) > 0) {
+                try {
+                    SparseFile.allocate(root.resolve(lun.path()).toRealPath());
+                } catch (IOException e) {
+                    throw new HostException("cannot allocate " + lun.path() + ": " + e, e);
+                }
+            }
         }
         for (Volume each : group.volumes()) {
             exec.need(

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
+import sfo.protocol.control.SnapshotRestore;
 
 /** The differences within a {@link Selection}. They are listed in a file, each directory before its content. */
 public final class Changes {
@@ -45,6 +46,9 @@ public final class Changes {
     private final BitSet linked;
 
     private final Set<Path> kept = new TreeSet<>();
+    private final Set<Path> changedLuns = new HashSet<>();
+    private final List<String> writtenNames = new ArrayList<>();
+    private final List<String> deletedNames = new ArrayList<>();
     /** The directories being visited that have no listed change yet. */
     private final List<Path> unlisted = new ArrayList<>();
 
@@ -149,7 +153,7 @@ public final class Changes {
             kept.add(path);
         } else if (wanted.isDirectory() && found.isDirectory()) {
             unlisted.add(path);
-            if (!selection.isUnchanged(wanted, found)) {
+            if (!isUnchanged(path, wanted, found)) {
                 written++;
                 listDirectories();
             }
@@ -159,14 +163,20 @@ public final class Changes {
                 && Stream.concat(selection.required().stream(), selection.excluded().stream())
                         .anyMatch(below -> below.startsWith(path))) {
             kept.add(path);
-        } else if (!selection.isUnchanged(wanted, found) || (!lun && wanted.isLinked() && linked.get(bucket(wanted)))) {
+        } else if (!isUnchanged(path, wanted, found) || (!lun && wanted.isLinked() && linked.get(bucket(wanted)))) {
             add(path, wanted, found, !lun && needsLinks(path, wanted, found));
             visitChildren(path, wanted, found, false);
         }
     }
 
-    /**
-     * Whether the file must be recreated to get the source's hard links. A file that is restored on its own keeps its
+    private boolean isUnchanged(Path path, Inode wanted, Inode found) throws IOException {
+        boolean comparable = wanted.mode() == found.mode()
+                && (selection.luns().contains(path) || !(wanted.isLinked() || found.isLinked()));
+        return selection.isUnchanged(wanted, found)
+                || (comparable && selection.hints().isEqual(path));
+    }
+
+    /** Whether the file must be recreated to get the source's hard links. A file that is restored on its own keeps its
      * existing links, if they are unchanged.
      */
     private boolean needsLinks(Path path, Inode wanted, Inode found) {
@@ -230,6 +240,13 @@ public final class Changes {
             unresolvedLinks |= !resolved.contains(path);
             Stream.of(wanted, found).filter(Inode::isLinked).forEach(inode -> linked.set(bucket(inode)));
         }
+        List<String> names = wanted.exists() ? writtenNames : deletedNames;
+        if (names.size() < SnapshotRestore.Names.MOST) {
+            names.add(path.toString().substring(1).replaceAll("\\p{Cntrl}", "?"));
+        }
+        if (selection.luns().contains(path)) {
+            changedLuns.add(path);
+        }
         written += wanted.exists() ? 1 : 0;
         deleted += wanted.exists() ? 0 : 1;
         if (selection.clones() && !relink) {
@@ -287,6 +304,17 @@ public final class Changes {
 
     long entries() {
         return entries;
+    }
+
+    /** The first paths that are written and deleted. Directories that only change their attributes are left out. */
+    public SnapshotRestore.Names names() {
+        return new SnapshotRestore.Names(
+                writtenNames.stream().sorted().toList(),
+                deletedNames.stream().sorted().toList());
+    }
+
+    public Set<Path> changedLuns() {
+        return changedLuns;
     }
 
     public long written() {

@@ -1,5 +1,6 @@
 package sfo.ops.snapshot.files;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +27,11 @@ public interface Hints {
     /** Candidates for the names of an inode in the tree. The caller verifies them. */
     default Set<Path> names(Tree tree, long inode) throws HostException {
         return Set.of();
+    }
+
+    /** Whether an entry that exists in both trees is known to be equal, although its inodes differ. */
+    default boolean isEqual(Path path) throws IOException {
+        return false;
     }
 
     /** The parts of a file that may have changed. */

@@ -5,12 +5,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.Set;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Native;
 
@@ -78,6 +81,20 @@ public final class SparseFile implements AutoCloseable {
                                 LinkOption.NOFOLLOW_LINKS),
                         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))),
                 O_RDWR);
+    }
+
+    /** Fills a LUN's holes with reserved space, as in a new LUN. A file system that cannot do that leaves the file sparse. */
+    public static void allocate(Path lun) throws IOException {
+        FileTime modified = Files.getLastModifiedTime(lun);
+        try (SparseFile file = writing(lun)) {
+            if (file.descriptor >= 0
+                    && lun.toFile().getUsableSpace() > file.size() - file.dataBytes() + CHUNK
+                    && C.fallocate(file.descriptor, 0, 0, file.size()) != 0) {
+                LoggerFactory.getLogger(SparseFile.class)
+                        .info("{} stays sparse: errno {}", lun, com.sun.jna.Native.getLastError());
+            }
+        }
+        Files.setLastModifiedTime(lun, modified);
     }
 
     public long size() throws IOException {

@@ -135,14 +135,14 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
         }
     }
 
-    /** Creates the missing directories above a path, with the source's attributes if it has them. */
+    /** Creates the missing directories above a path, with the source's attributes, or else those of their parent. */
     public void createParents(Tree source, Tree target, Path path) throws IOException, HostException {
         for (Path above : Tree.ancestors(path)) {
             if (!target.find(above).exists()) {
                 if (source.find(above).isDirectory()) {
                     copyAttributes(source.at(above), target.at(above));
                 } else {
-                    Files.createDirectory(target.at(above));
+                    copyAttributes(target.at(Tree.parent(above)), target.at(above));
                 }
             }
         }

@@ -1,5 +1,7 @@
 package sfo.agent.operations.local.snapshot;
 
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -12,6 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.agent.group.GroupsPart;
@@ -19,10 +22,12 @@ import sfo.agent.operations.SnapshotOperations;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.appliance.LocalPeers;
 import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.offsite.CopyStates;
 import sfo.agent.rules.snapshot.SnapshotRules;
 import sfo.ops.api.Call;
 import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
+import sfo.ops.api.SiteCopies;
 import sfo.ops.api.VolumeSnapshots;
 import sfo.ops.exec.DaemonThreads;
 import sfo.protocol.control.Answer;
@@ -32,10 +37,13 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.SnapshotName;
+import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.SnapshotRequest;
 
 /** Finds a snapshot among the members, and has this host act on it. */
@@ -133,7 +141,13 @@ public final class LocalSnapshots implements SnapshotOperations {
                 .orElseThrow(() -> new HostException("snapshot " + id + " is no longer on this appliance"));
     }
 
-    private void fetch(SnapshotView image, Consumer<Progress> progress) throws HostException {
+    private static boolean sendsParts(SnapshotView image, List<Views.SurveyView> surveys) {
+        return surveys.stream()
+                .anyMatch(survey -> image.appliance().equals(Optional.of(survey.appliance()))
+                        && survey.supports(Feature.IMAGE_PARTS));
+    }
+
+    private void fetch(SnapshotView image, GroupDefinition group, Consumer<Progress> progress) throws HostException {
         if (isHere(image)) {
             return;
         }
@@ -141,17 +155,26 @@ public final class LocalSnapshots implements SnapshotOperations {
                 "Copy image " + image.name() + " from " + image.appliance().orElseThrow();
         long began = System.nanoTime();
         long[] shown = {-1};
-        host().fetchImage(image.group(), image.volume(), image.id(), offset -> {
-            SnapshotRequest.Chunk chunk = members.ask(image, SnapshotRequest.Verb.READ, offset)
-                    .chunk()
-                    .orElseThrow();
-            long percent = 100 * offset / Math.max(1, chunk.size());
-            if (percent > shown[0]) {
-                shown[0] = percent;
-                progress.accept(new Progress(image.id(), "fetch", title, "running", 0, percent + "%"));
+        LongConsumer reached = offset -> {
+            if (offset >> 26 > shown[0]) {
+                shown[0] = offset >> 26;
+                progress.accept(new Progress(image.id(), "fetch", title, "running", 0, (offset >> 20) + " MiB"));
             }
-            return chunk;
-        });
+        };
+        if (sendsParts(image, surveys(group))) {
+            VolumeSnapshots.RemoteParts parts = members.parts(image, "");
+            host().receiveImage(image.group(), image.volume(), image.id(), offset -> {
+                reached.accept(offset);
+                return parts.read(offset);
+            });
+        } else {
+            host().fetchImage(image.group(), image.volume(), image.id(), offset -> {
+                reached.accept(offset);
+                return members.ask(image, SnapshotRequest.Verb.READ, offset)
+                        .chunk()
+                        .orElseThrow();
+            });
+        }
         progress.accept(new Progress(
                 image.id(),
                 "fetch",
@@ -159,6 +182,16 @@ public final class LocalSnapshots implements SnapshotOperations {
                 "done",
                 Duration.ofNanos(System.nanoTime() - began).toMillis(),
                 ""));
+    }
+
+    @Override
+    public CompletionStage<Listing> listInDetail(GroupDefinition group, String volume) {
+        return CompletableFuture.supplyAsync(() -> members.list(group, volume, true), THREADS);
+    }
+
+    @Override
+    public CompletionStage<byte[]> answer(String caller, ImagePartRequest request) {
+        return CompletableFuture.supplyAsync(() -> members.answer(caller, request), THREADS);
     }
 
     @Override
@@ -219,7 +252,7 @@ public final class LocalSnapshots implements SnapshotOperations {
             String group, String volume, String name, Requests.Operator by, Consumer<Progress> progress) {
         return ifActive(group, by, (definition, state) -> {
             SnapshotView snapshot = find(definition, volume, name).get(0);
-            fetch(snapshot, progress);
+            fetch(snapshot, definition, progress);
             Path point = host().mount(group, volume, snapshot.id());
             return Answer.done(
                     "Snapshot " + name + " is mounted read-only on " + access.self() + " at " + point,
@@ -248,14 +281,19 @@ public final class LocalSnapshots implements SnapshotOperations {
             Requests.Operator by,
             Consumer<Progress> progress) {
         return ifActive(group, by, (definition, state) -> {
-            SnapshotView snapshot =
-                    find(definition, volume, arguments.snapshot()).get(0);
+            Optional<SnapshotView> found = arguments.from().isPresent()
+                    ? Optional.empty()
+                    : Optional.of(find(definition, volume, arguments.snapshot()).get(0));
             List<Views.SurveyView> surveys = surveys(definition);
+            Path root = access.mountPoint(group, volume);
             SnapshotRestore request = SnapshotRules.request(
                     definition,
-                    snapshot,
+                    volume,
+                    found.map(SnapshotView::id).orElse(""),
                     arguments,
-                    access.mountPoint(group, volume).toString(),
+                    new SnapshotRules.Mount(
+                            root.toString(),
+                            path -> Files.isDirectory(Path.of(root + path), LinkOption.NOFOLLOW_LINKS)),
                     state.claim(),
                     state.skipped(),
                     surveys,
@@ -264,13 +302,20 @@ public final class LocalSnapshots implements SnapshotOperations {
             if (!against.isEmpty()) {
                 return refused(against);
             }
-            if (dryRun && !isHere(snapshot)) {
-                return Answer.done("The image is on " + snapshot.appliance().orElseThrow()
-                        + ", so its files were not compared. A restore first copies it to " + access.self()
-                        + ". To copy it now, run: sfo snapshot mount " + group + "/" + volume + " "
-                        + arguments.snapshot());
+            if (found.isEmpty()) {
+                return restoreFromCopy(request, arguments.from().orElseThrow(), arguments.snapshot(), dryRun, progress);
             }
-            fetch(snapshot, progress);
+            SnapshotView snapshot = found.get();
+            if (!isHere(snapshot) && !request.path().equals("/") && sendsParts(snapshot, surveys)) {
+                return host().restoreFetched(
+                                request,
+                                "snapshot " + snapshot.name() + " on "
+                                        + snapshot.appliance().orElseThrow(),
+                                host().unpacking(members.parts(snapshot, request.path())),
+                                dryRun,
+                                progress);
+            }
+            fetch(snapshot, definition, progress);
             return dryRun
                     ? Answer.done("Dry run. No changes were made.", host().preview(request))
                     : host().restore(request, progress);
@@ -288,8 +333,32 @@ public final class LocalSnapshots implements SnapshotOperations {
                                 : "Volume " + group + "/" + volume + " has no unfinished restore."));
     }
 
-    /**
-     * Lists the restores of a volume that is served here. If the volume cannot be read, returns an empty list, so that
+    private Answer restoreFromCopy(
+            SnapshotRestore request, String location, String time, boolean dryRun, Consumer<Progress> progress)
+            throws HostException {
+        SiteCopies copies =
+                part.host().siteCopies().orElseThrow(() -> new HostException("an embedded host cannot restore copies"));
+        List<SiteCopies.Copy> states =
+                copies.states(request.group(), location, Call.within(Duration.ofMinutes(10))).stream()
+                        .filter(copy -> copy.manifest().service().volume().equals(request.volume()))
+                        .toList();
+        SiteCopies.Copy state = CopyStates.at(time, states, SiteCopies.Copy::manifest, request.group(), location);
+        String path = request.path().substring(1);
+        if (!state.manifest().covers(request.volume(), path)) {
+            throw new Invalid(
+                    "--path",
+                    path,
+                    state.manifest().directory() + " or a path in it, because the copy has only that directory");
+        }
+        return host().restoreFetched(
+                        request,
+                        "state " + SnapshotName.stamp(state.manifest().takenAt()) + " of " + location,
+                        download -> copies.fetch(state, path, request.acceptLoss(), download),
+                        dryRun,
+                        progress);
+    }
+
+    /** Lists the restores of a volume that is served here. If the volume cannot be read, returns an empty list, so that
      * the history still shows the other operations.
      */
     public static CompletableFuture<List<Views.SagaView>> history(Host host, String group, String volume) {

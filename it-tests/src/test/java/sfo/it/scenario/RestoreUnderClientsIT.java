@@ -1,0 +1,72 @@
+package sfo.it.scenario;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import sfo.it.cluster.RunningClient;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.client.KernelClient;
+import sfo.it.cluster.client.Mount;
+import sfo.it.cluster.client.Program;
+import sfo.it.cluster.client.Protocol;
+import sfo.testing.LongTest;
+
+/** Restores while programs work on the kernel's clients. */
+@LongTest
+class RestoreUnderClientsIT extends Scenario {
+    @Test
+    void otherUsersGetNoErrorsAndAMountedLunIsNotReplaced() {
+        serve(realServers().volume("--size 256M"));
+        a.sfo.must("target create demo vm --volume tank --size 32M");
+        KernelClient client = KernelClient.boot(cluster, 1);
+        a.sh("cd " + TANK + "/data; mkdir docs; echo one >letter; echo one >docs/report");
+        a.sfo.must("snapshot create demo/tank monday");
+        a.sh("cd " + TANK + "/data; echo two >letter; echo two >docs/report");
+        Mount nfs = client.mount(Protocol.NFS4, "n");
+        List<RunningClient> programs = List.of(
+                nfs.start(Program.APPEND),
+                nfs.start(Program.SQLITE),
+                client.mount(Protocol.NFS3, "n").start(Program.APPEND),
+                client.mount(Protocol.ISCSI, "vm").start(Program.APPEND));
+        programs.forEach(RunningClient::awaitWrite);
+        assertThat(client.sh("cat " + nfs.path() + "/letter")).isEqualTo("two\n");
+        long since = System.nanoTime();
+
+        a.sfo.refused("LUN-IN-USE", "snapshot restore demo/tank monday --lun vm/1 -y");
+        a.sfo.refused("LUN-IN-USE", "snapshot restore demo/tank monday --accept-loss -y");
+        assertThat(a.sfo.must("target show demo vm").json().path("initiators")).hasSize(1);
+        assertThat(a.sfo.must("snapshot restore demo/tank monday --path data/letter -y")
+                        .json()
+                        .at("/body/changes/stops"))
+                .isEmpty();
+        assertThat(a.sfo.must("snapshot restore demo/tank monday --path data/docs -y")
+                        .json()
+                        .at("/body/changes/stops"))
+                .hasSize(2);
+
+        for (RunningClient program : programs) {
+            program.awaitWrite();
+            System.out.println(program.report(since));
+            program.assertNothingLost();
+        }
+        assertThat(programs).flatMap(program -> program.errors(since)).isEmpty();
+        assertThat(client.sh("cd " + nfs.path() + "; cat letter docs/report")).isEqualTo("one\none\n");
+    }
+
+    @Test
+    void namesMistakesInAShareAndEditsToItsConfiguration() {
+        serve(localServers());
+        a.sfo.refused("ACCOUNT-MISSING", "share create demo forced --smb", "--option", "force user=nosuch");
+        assertThat(a.sfo.must("share create demo listed --smb", "--option", "valid users=alcie")
+                        .codes())
+                .contains("ACCOUNT-MISSING");
+        assertThat(a.sfo.status().codes()).doesNotContain("CONFIG-EDITED");
+        a.sh("echo '# mine' >>$(tr '\\0' '\\n' </proc/$(pgrep -ox smbd)/cmdline | sed -n 's/--configfile=//p')");
+        a.sfo.awaitReason("CONFIG-EDITED");
+        a.sfo.must("share destroy demo listed --smb -y");
+        a.sfo.whenReady("move demo --to b");
+        assertThat(a.log()).contains(" reverted in ").doesNotContain("rolling back");
+        assertThat(b.log()).contains(" done in ");
+    }
+}
