@@ -5,9 +5,12 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -18,6 +21,7 @@ import sfo.agent.cli.apply.NewSite;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.Render;
+import sfo.agent.cli.render.Table;
 import sfo.agent.operations.SiteRestoreOperations;
 import sfo.agent.operations.SiteRestoreOperations.Source;
 import sfo.agent.rules.definition.AutoRules;
@@ -47,6 +51,8 @@ import sfo.protocol.model.ShellWord;
             "",
             "Examples:",
             "  sfo restore g1 --from backup@vault:/srv/tank --dry-run",
+            "  sfo restore g1 --from backup@vault:/srv/tank --list",
+            "  sfo restore g1 --from backup@vault:/srv/tank --at 2027-01-31",
             "  sfo restore g1 --from zfs://root@vault/back/pool --nic a=eno1 --nic b=eno1"
         })
 final class RestoreCommand extends Subcommand {
@@ -60,6 +66,17 @@ final class RestoreCommand extends Subcommand {
             description =
                     "The destination of a sync service. The copies of other volumes are looked for where the group sent them; repeat the option if they have moved.")
     List<String> from = new ArrayList<>();
+
+    @Option(names = "--list", description = "List the states that the copy has kept, and change nothing.")
+    boolean list;
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description =
+                    "Restore the last state that was taken by this date (UTC) or time, or this state from --list. Default: the newest.")
+    @Nullable
+    String at;
 
     @Mixin
     NewSite site = new NewSite();
@@ -101,7 +118,28 @@ final class RestoreCommand extends Subcommand {
     protected Answer run() {
         Names.name("group", group);
         from.forEach(Destination::parse);
-        Answer inspected = session().await(restores().inspect(group, from));
+        return list ? session().await(restores().states(group, from)) : withSource(dryRun, true, this::restore);
+    }
+
+    @Override
+    protected String render(Object body) {
+        if (!(body instanceof List<?> states)) {
+            return super.render(body);
+        }
+        Table table = new Table("").row("VOLUME", "STATE", "AGE", "FROM");
+        states.stream()
+                .map(SiteRestoreOperations.State.class::cast)
+                .forEach(state -> table.row(
+                        state.volume(),
+                        state.name(),
+                        Render.age(state.takenAt(), session().now()),
+                        state.from()));
+        return table.text(session().console.width());
+    }
+
+    /** Finds the copies, and passes them on unless they are incomplete. */
+    private Answer withSource(boolean readsFiles, boolean namesCopies, Function<Source, Answer> next) {
+        Answer inspected = session().await(restores().inspect(group, from, Optional.ofNullable(at), readsFiles));
         if (!(inspected.body().orElse(null) instanceof Source source)) {
             return inspected;
         }
@@ -114,9 +152,11 @@ final class RestoreCommand extends Subcommand {
                                 copy.location(),
                                 copy.manifest().takenAt()))
                         .toList());
-        result.copies()
-                .forEach(copy -> show("Volume " + copy.volume() + ": " + copy.from() + ", copied at "
-                        + copy.takenAt().truncatedTo(ChronoUnit.SECONDS) + "\n"));
+        if (namesCopies) {
+            result.copies()
+                    .forEach(copy -> show("Volume " + copy.volume() + ": " + copy.from() + ", copied at "
+                            + copy.takenAt().truncatedTo(ChronoUnit.SECONDS) + "\n"));
+        }
         if (!source.complete() && !acceptLoss) {
             return Answer.refused(
                             "The copy of group " + group + " is incomplete. No changes were made.", source.findings())
@@ -128,9 +168,10 @@ final class RestoreCommand extends Subcommand {
                                 ? reason.withWeight(Reason.Weight.WARNS).withRemedy("")
                                 : reason));
         try {
-            return restore(source)
-                    .besides(warnings.stream().distinct().toList())
-                    .with(result);
+            Answer answer = next.apply(source);
+            return answer.body().filter(Result.class::isInstance).isPresent()
+                    ? answer
+                    : answer.besides(warnings.stream().distinct().toList()).with(result);
         } catch (SettingsErrors e) {
             return Answer.of(
                     ExitCode.USAGE,
@@ -196,8 +237,9 @@ final class RestoreCommand extends Subcommand {
         if (dryRun) {
             return Answer.done(checked);
         }
+        // Verifying the files takes long, so it follows everything else that can refuse the restore.
         return session().confirmed("Restore group " + group + " on these appliances?", yes)
-                ? carryOut(source, plan)
+                ? withSource(true, false, verified -> carryOut(verified, plan))
                 : Session.unchanged();
     }
 
@@ -291,6 +333,7 @@ final class RestoreCommand extends Subcommand {
      */
     private List<SiteCopies.Copy> takenOver(Source source, GroupDefinition planned) {
         boolean replacesOriginal = !disableJobs
+                && at == null
                 && source.complete()
                 && planned.interfaces()
                         .get(0)

@@ -1,6 +1,8 @@
 package sfo.agent.operations;
 
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import sfo.ops.api.SiteCopies;
@@ -33,8 +35,17 @@ public interface SiteRestoreOperations {
     /**
      * Checks the copies at {@code locations}. Also checks the other volumes' copies, which are found through the copied
      * group definition. The answer's body is a {@link Source}.
+     *
+     * @param at the time of the states to use; by default the newest
+     * @param readsFiles whether to verify the files, which reads the whole copy
      */
-    CompletionStage<Answer> inspect(String group, List<String> locations);
+    CompletionStage<Answer> inspect(String group, List<String> locations, Optional<String> at, boolean readsFiles);
+
+    /** The answer's body is a list of {@link State}, oldest first for each location. */
+    CompletionStage<Answer> states(String group, List<String> locations);
+
+    /** @param name what selects this state in a command */
+    record State(String volume, String from, String name, Instant takenAt) {}
 
     /**
      * Refuses if the restore would overwrite anything.

@@ -44,16 +44,30 @@ class RestoringPageIT extends Scenario {
         cluster.failOverTo(b);
         run("From a snapshot");
         assertThat(whatClientsSee()).isEqualTo(original);
-
+        String day = b.sfo.must("restore g1 --from root@vault:/srv/tank --list")
+                .json()
+                .at("/body/0/name")
+                .asText();
+        // Ransomware overwrites or renames every file, and the next sync copies the damage.
+        smb("put %s/bad reports/q1; rename reports reports.locked; put %<s/bad README".formatted(vault));
+        long logins = logins(vault);
+        b.sfo.must("auto run g1 nightly");
+        assertThat(logins(vault) - logins).isLessThanOrEqualTo(3);
+        assertThat(vault.resolve("tank/data/reports.locked/q1")).hasContent("encrypted");
+        run("From an off-site copy", day);
+        assertThat(whatClientsSee()).isEqualTo(original);
+        assertThat(b.sh("ls /srv/sfo/g1/tank/data")).isEqualTo("reports\n");
         Path oldSite = cluster.folder();
         startPair("c", "d", vault);
         assertThat(oldSite).doesNotExist();
         String changeTimes = "find " + vault + "/tank -printf '%p %C@\\n'";
         String copy = Shell.LOCAL.sh(changeTimes);
-        run("A whole site");
+        run("A whole site", day);
         assertThat(whatClientsSee()).isEqualTo(original);
         assertThat(Shell.LOCAL.sh(changeTimes)).isEqualTo(copy);
 
+        a.sfo.must("auto adopt g1 nightly -y --accept-loss");
+        a.sfo.must("auto run g1 nightly");
         smb("del reports/q1");
         run("By hand");
         cluster.awaitReady(a);
@@ -70,7 +84,7 @@ class RestoringPageIT extends Scenario {
         cluster.start();
         client().sh("""
     cd %s; mount -t tmpfs none /srv; mkdir -p /run/sshd /srv/tank; mount --bind tank /srv/tank
-    /usr/sbin/sshd -f /dev/null -h $PWD/key -o PidFile=none -o StrictModes=no -o AuthorizedKeysFile=$PWD/key.pub
+    /usr/sbin/sshd -E $PWD/log -f /dev/null -h $PWD/key -o PidFile=none -o StrictModes=no -o AuthorizedKeysFile=$PWD/key.pub
     echo "vault $(cat key.pub)" >known
     { echo HostName 10.77.0.50; echo HostKeyAlias vault
       echo IdentityFile $PWD/key; echo UserKnownHostsFile $PWD/known; } >config
@@ -78,11 +92,24 @@ class RestoringPageIT extends Scenario {
         cluster.members().forEach(member -> member.sh("mount --bind " + vault + "/config /etc/ssh/ssh_config"));
     }
 
+    private static long logins(Path vault) {
+        return Shell.LOCAL
+                .sh("cat " + vault + "/log")
+                .lines()
+                .filter(line -> line.startsWith("Accepted"))
+                .count();
+    }
+
     private void run(String section) {
+        run(section, "");
+    }
+
+    /** @param state replaces the page's date */
+    private void run(String section, String state) {
         assertThat(page.section(section).steps()).isNotEmpty();
         for (ManualPage.Step step : page.section(section).steps()) {
             var node = cluster.node(step.host());
-            String command = step.command();
+            String command = step.command().replace("2027-01-31", state);
             System.out.println(node + "# " + command + "\n"
                     + (command.startsWith("sfo ")
                             ? node.sfo.text(command.substring("sfo ".length()))

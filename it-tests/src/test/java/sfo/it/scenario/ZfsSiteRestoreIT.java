@@ -28,7 +28,7 @@ class ZfsSiteRestoreIT extends Scenario {
         HostFiles.writeLetter(a, "home");
         a.sfo.must("user add demo alice --password /run/password");
         a.sfo.must("share create demo s --smb");
-        assertThat(a.sfo.must("auto create demo stream --sync --at @monthly --to zfs:///back/tank")
+        assertThat(a.sfo.must("auto create demo stream --sync --at @monthly --keep 2 --to zfs:///back/tank")
                         .out())
                 .contains("COPY-HAS-SECRETS");
         assertThat(a.sfo.check().out()).contains("COPY-HAS-SECRETS");
@@ -40,6 +40,15 @@ class ZfsSiteRestoreIT extends Scenario {
         String large =
                 a.sh("cd " + TANK + "; head -c 50000001 /dev/urandom >large; chown alice large; " + DESCRIBE_LARGE);
         a.sfo.must("auto run stream");
+        String first = a.sfo.must("restore demo --list --from zfs:///back/tank")
+                .json()
+                .at("/body/0/name")
+                .asText();
+        a.sh("echo encrypted >" + TANK + "/home/letter");
+        a.sfo.must("snapshot restore demo/tank -y --from zfs:///back/tank --path home", first);
+        assertThat(a.sh("cat " + TANK + "/home/letter")).isEqualTo(HostFiles.LETTER);
+        assertThat(a.sh("zfs list -Hr -o name back")).doesNotContain("reading");
+        a.sfo.must("snapshot destroy demo/tank before-restore-1 -y");
         a.sfo.must("cdp create demo/docs --zfs own/docs");
         HostFiles.writeLetter(a, "../docs/data");
         a.sfo.must("auto create demo docs --sync --volume docs --at @monthly --to zfs:///back/docs");

@@ -55,6 +55,18 @@ public final class NewSite {
     List<String> gateways = new ArrayList<>();
 
     @Option(
+            names = "--fo1-address",
+            paramLabel = "ADDRESS/PREFIX",
+            description = "The same as --address, for the second failover interface.")
+    List<String> secondAddresses = new ArrayList<>();
+
+    @Option(
+            names = "--fo1-gateway",
+            paramLabel = "ADDRESS",
+            description = "A new gateway for the second failover interface.")
+    List<String> secondGateways = new ArrayList<>();
+
+    @Option(
             names = "--backing",
             paramLabel = "[VOLUME:]APPLIANCE=PATH",
             description =
@@ -106,6 +118,12 @@ public final class NewSite {
         Map<String, Object> place = existing.map(GroupExport::of).orElseGet(() -> place(old, chosen, self, appliances));
         place.keySet().retainAll(placement);
         file.putAll(place);
+        if (old.interfaces().size() < 2 && !(secondAddresses.isEmpty() && secondGateways.isEmpty())) {
+            throw new Invalid(
+                    "--fo1-address",
+                    String.join(", ", secondAddresses),
+                    "no value, because the group had one failover interface");
+        }
         requireKnown(old, chosen);
         file.put(
                 "volumes",
@@ -165,10 +183,12 @@ public final class NewSite {
         boolean first = slot.slot().equals("fo0");
         devices.putAll(first ? nics : secondNics);
         Entry entry = GroupExport.of(slot).put("nics", devices);
-        if (first && !addresses.isEmpty()) {
+        if (!(first ? addresses : secondAddresses).isEmpty()) {
             entry.values.keySet().removeAll(List.of("gateways", "routes", "mac"));
         }
-        return first ? entry.put("addresses", addresses).put("gateways", gateways).values : entry.values;
+        return entry.put("addresses", first ? addresses : secondAddresses)
+                .put("gateways", first ? gateways : secondGateways)
+                .values;
     }
 
     private void requireKnown(GroupDefinition old, List<String> chosen) {

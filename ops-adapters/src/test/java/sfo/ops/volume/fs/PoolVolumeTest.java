@@ -141,34 +141,40 @@ class PoolVolumeTest extends Sandbox {
                 .hasMessageContaining("cannot send g1.tank@s2 to back/copies/tank");
     }
 
-    @Test void eachDatasetContinuesFromItsOwnSnapshotAfterAFailure() throws Exception {
-zfs("zfs", "create", "g1.tank/home");
-volume.take("s1", call());
-volume.send("s1", Optional.empty(), THERE, call());
-writeRandom(dir.resolve("tank/home/much"), 12);
-zfs("zfs", "set", "quota=4M", "back/copies/tank/home");
-volume.take("s2", call());
-assertThatThrownBy(() -> volume.send("s2", Optional.of("s1"), THERE, call())).isInstanceOf(HostException.class);
-assertThat(volume.bases("s2", THERE, call())).containsExactlyInAnyOrder("s1", "s2");
-zfs("zfs", "set", "quota=none", "back/copies/tank/home");
-write("tank/home/g", "later");
-volume.take("s3", call());
-volume.send("s3", Optional.of("s2"), THERE, call());
-assertThat(copied("/home", "g")).isEqualTo("later"); }
+    @Test
+    void eachDatasetContinuesFromItsOwnSnapshotAfterAFailure() throws Exception {
+        zfs("zfs", "create", "g1.tank/home");
+        volume.take("s1", call());
+        volume.send("s1", Optional.empty(), THERE, call());
+        writeRandom(dir.resolve("tank/home/much"), 12);
+        zfs("zfs", "set", "quota=4M", "back/copies/tank/home");
+        volume.take("s2", call());
+        assertThatThrownBy(() -> volume.send("s2", Optional.of("s1"), THERE, call()))
+                .isInstanceOf(HostException.class);
+        assertThat(volume.bases("s2", THERE, call())).containsExactlyInAnyOrder("s1", "s2");
+        zfs("zfs", "set", "quota=none", "back/copies/tank/home");
+        write("tank/home/g", "later");
+        volume.take("s3", call());
+        volume.send("s3", Optional.of("s2"), THERE, call());
+        assertThat(copied("/home", "g")).isEqualTo("later");
+    }
 
-@Test void aChildWithoutABaseStartsAgainBesideItsEarlierCopy() throws Exception {
-zfs("zfs", "create", "g1.tank/home");
-write("tank/home/g", "first");
-volume.take("s1", call());
-volume.send("s1", Optional.empty(), THERE, call());
-zfs("zfs", "destroy", "g1.tank/home@s1");
-write("tank/home/g", "second");
-volume.take("s2", call());
-volume.send("s2", Optional.of("s1"), THERE, call());
-assertThat(copied("/home", "g")).isEqualTo("second");
-assertThat(copied("/home-until-s2", "g")).isEqualTo("first"); }
+    @Test
+    void aChildWithoutABaseStartsAgainBesideItsEarlierCopy() throws Exception {
+        zfs("zfs", "create", "g1.tank/home");
+        write("tank/home/g", "first");
+        volume.take("s1", call());
+        volume.send("s1", Optional.empty(), THERE, call());
+        zfs("zfs", "destroy", "g1.tank/home@s1");
+        write("tank/home/g", "second");
+        volume.take("s2", call());
+        volume.send("s2", Optional.of("s1"), THERE, call());
+        assertThat(copied("/home", "g")).isEqualTo("second");
+        assertThat(zfs("zfs", "list", "-Hr", "-t", "snapshot", "-o", "name", "back"))
+                .contains("home-until-s2@s1");
+    }
 
-/** The process is killed during the transfer, as by a failover or an agent crash. */
+    /** The process is killed during the transfer, as by a failover or an agent crash. */
     @Test
     void anInterruptedStreamIsDiscardedAndCanBeRepeated() throws Exception {
         volume.take("s1", call());

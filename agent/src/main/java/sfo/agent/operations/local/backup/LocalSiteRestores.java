@@ -36,10 +36,12 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.SnapshotName;
 import sfo.protocol.model.Volume;
 
 /** Restores a group on this appliance. Every step can be repeated. */
@@ -81,10 +83,35 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
     }
 
     @Override
-    public CompletionStage<Answer> inspect(String group, List<String> locations) {
+    public CompletionStage<Answer> states(String group, List<String> locations) {
+        return onHost(() -> {
+            List<SiteRestoreOperations.State> states = new ArrayList<>();
+            try {
+                for (String location : locations) {
+                    host().states(group, location, Call.within(LIMIT)).stream()
+                            .filter(copy -> copy.manifest().complete())
+                            .forEach(copy -> states.add(new SiteRestoreOperations.State(
+                                    copy.manifest().service().volume(),
+                                    location,
+                                    SnapshotName.stamp(copy.manifest().takenAt()),
+                                    copy.manifest().takenAt())));
+                }
+            } catch (HostException e) {
+                return refusal(group, ReasonCode.COPY_UNUSABLE.blocks(String.valueOf(e.getMessage()), ""));
+            }
+            return Answer.done("", states);
+        });
+    }
+
+    @Override
+    public CompletionStage<Answer> inspect(
+            String group, List<String> locations, Optional<String> at, boolean readsFiles) {
         return onHost(() -> {
             try {
-                return Answer.done("", new CopySearch(host(), group, Call.within(LIMIT)).from(locations));
+                return Answer.done(
+                        "", new CopySearch(host(), group, at, Call.within(LIMIT)).from(locations, readsFiles));
+            } catch (Invalid e) {
+                return Answer.invalid(e);
             } catch (HostException e) {
                 return refusal(group, ReasonCode.COPY_UNUSABLE.blocks(String.valueOf(e.getMessage()), ""));
             }
