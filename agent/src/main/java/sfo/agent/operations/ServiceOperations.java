@@ -25,5 +25,10 @@ public interface ServiceOperations {
 
     /** Changes a sync service's options. An empty argument leaves its option unchanged. */
     CompletionStage<Answer> setCopyOptions(
-            String group, String name, Optional<Integer> keepDeleted, Optional<Boolean> secrets, Requests.Operator by);
+            String group,
+            String name,
+            Optional<Integer> keepDeleted,
+            Optional<Boolean> secrets,
+            Optional<Boolean> deletes,
+            Requests.Operator by);
 }

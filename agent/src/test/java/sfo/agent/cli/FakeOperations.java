@@ -715,7 +715,12 @@ public final class FakeOperations
 
     @Override
     public CompletionStage<Answer> setCopyOptions(
-            String g, String n, Optional<Integer> days, Optional<Boolean> secrets, Requests.Operator by) {
+            String g,
+            String n,
+            Optional<Integer> days,
+            Optional<Boolean> secrets,
+            Optional<Boolean> deletes,
+            Requests.Operator by) {
         return act("set copy options " + g + "/" + n + " " + days + " " + secrets, by);
     }
 
@@ -738,5 +743,10 @@ public final class FakeOperations
     public CompletionStage<Answer> resolveLun(
             String g, String n, int lun, boolean restored, boolean acceptLoss, Requests.Operator by) {
         return act("resolve " + g + "/" + n + "/" + lun + " " + restored + " " + acceptLoss, by);
+    }
+
+    @Override
+    public CompletionStage<List<String>> initiators(String g, IscsiTarget target) {
+        return CompletableFuture.completedFuture(List.of());
     }
 }

@@ -251,6 +251,25 @@ public record AutoService(
                 withSecrets.or(() -> secrets));
     }
 
+    /** Returns a copy that deletes files at the destination, or does not. Deleted files are kept by default. */
+    public AutoService withDeletes(boolean is) {
+        return new AutoService(
+                name,
+                kind,
+                volume,
+                schedule,
+                zone,
+                retention,
+                path,
+                destination,
+                is,
+                selection,
+                enabled,
+                since,
+                keepDeleted.or(() -> Optional.of(KEEP_DELETED_DAYS).filter(any -> is)),
+                secrets);
+    }
+
     /** A copy with the defaults for a newly created service. Services from earlier releases have different defaults. */
     public AutoService withNewDefaults() {
         return withCopyOptions(

@@ -104,7 +104,7 @@ final class AutoCommands extends CommandGroup {
                 names = "--keep-deleted",
                 paramLabel = "DAYS",
                 description =
-                        "Keep the files that a sync with rsync deletes or overwrites for DAYS days, in .sfo/deleted at the destination. Default for a new service with --delete: "
+                        "Keep the files that a sync with rsync deletes or overwrites for DAYS days, in .sfo/deleted at the destination. The states of that period can be restored. Default for a new service with --delete: "
                                 + AutoService.KEEP_DELETED_DAYS + ".")
         @Nullable
         Integer days;
@@ -340,13 +340,21 @@ final class AutoCommands extends CommandGroup {
             description = "Change what the copy of a sync service contains, and stop any run in progress.",
             footer = {"", "Example: sfo auto set g1 offsite --keep-deleted 30 --secrets"})
     static final class Change extends OnService {
+        @Option(
+                names = "--delete",
+                negatable = true,
+                description =
+                        "Whether a sync with rsync deletes files at the destination that no longer exist on the volume.")
+        @Nullable
+        Boolean deletes;
+
         @picocli.CommandLine.Mixin
         CopyOptions copy = new CopyOptions();
 
         @Override
         protected Answer run() {
-            if (copy.keepDeleted().isEmpty() && copy.secrets().isEmpty()) {
-                throw new Session.Usage("expected --keep-deleted, --secrets or --no-secrets");
+            if (copy.keepDeleted().isEmpty() && copy.secrets().isEmpty() && deletes == null) {
+                throw new Session.Usage("expected --delete, --no-delete, --keep-deleted, --secrets or --no-secrets");
             }
             ServiceView view = found();
             return session()
@@ -357,6 +365,7 @@ final class AutoCommands extends CommandGroup {
                                     view.service().name(),
                                     copy.keepDeleted(),
                                     copy.secrets(),
+                                    Optional.ofNullable(deletes),
                                     operator()));
         }
     }

@@ -111,9 +111,15 @@ public final class LocalServices implements ServiceOperations {
 
     @Override
     public CompletionStage<Answer> setCopyOptions(
-            String group, String name, Optional<Integer> keepDeleted, Optional<Boolean> secrets, Operator by) {
+            String group,
+            String name,
+            Optional<Integer> keepDeleted,
+            Optional<Boolean> secrets,
+            Optional<Boolean> deletes,
+            Operator by) {
         UnaryOperator<GroupDefinition> change = d -> {
-            AutoService changed = AutoRules.need(d, name).withCopyOptions(keepDeleted, secrets);
+            AutoService kept = AutoRules.need(d, name).withCopyOptions(keepDeleted, secrets);
+            AutoService changed = deletes.map(kept::withDeletes).orElse(kept);
             return d.withServices(d.services().stream()
                     .map(service -> service.name().equals(name) ? changed : service)
                     .toList());
