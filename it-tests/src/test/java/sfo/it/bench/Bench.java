@@ -98,6 +98,11 @@ public final class Bench implements Callable<Integer> {
     private boolean tunnel;
 
     @Option(
+            names = "--btrfs",
+            description = "for --clients: compare ext4 with btrfs, instead of the two durability modes")
+    private boolean btrfs;
+
+    @Option(
             names = "--workloads",
             paramLabel = "REGEX",
             description = "for --clients: only those whose names match, such as 'smb create'")
@@ -227,6 +232,9 @@ public final class Bench implements Callable<Integer> {
         if (!applications && !clients && engine.isPresent()) {
             return Optional.of("--engine: expected together with --applications or --clients");
         }
+        if (btrfs && !clients) {
+            return Optional.of("--btrfs: expected together with --clients");
+        }
         if (tunnel && !(clients && engine.equals(Optional.of(Engine.DRBD)))) {
             return Optional.of("--tunnel: expected together with --clients --engine drbd");
         }
@@ -318,7 +326,11 @@ public final class Bench implements Callable<Integer> {
     }
 
     private ClientBenchmark clientBenchmark(Benchmark bench) {
-        return new ClientBenchmark(bench, engine.orElse(Engine.BUILTIN), workloads.orElse(Pattern.compile("")));
+        return new ClientBenchmark(
+                bench,
+                engine.orElse(Engine.BUILTIN),
+                btrfs ? ClientStacks.FILE_SYSTEMS : ClientStacks.MODES,
+                workloads.orElse(Pattern.compile("")));
     }
 
     private void report(List<Figure> figures) throws IOException {

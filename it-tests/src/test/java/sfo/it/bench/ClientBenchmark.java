@@ -32,12 +32,14 @@ final class ClientBenchmark {
 
     private final Benchmark bench;
     private final Engine engine;
+    private final List<String> groups;
     private final int mebibytes;
     private final int listedFiles;
     private final List<List<ClientWorkload>> selected;
 
     /** @param workloads a series runs if this pattern matches the name of any of its workloads */
-    ClientBenchmark(Benchmark bench, Engine engine, Pattern workloads) {
+    ClientBenchmark(Benchmark bench, Engine engine, List<String> groups, Pattern workloads) {
+        this.groups = groups;
         this.bench = bench;
         this.engine = engine;
         boolean small = bench.slowDisks || engine == Engine.DRBD;
@@ -59,7 +61,7 @@ final class ClientBenchmark {
                         Need.REAL_SERVERS, engine == Engine.DRBD ? Need.OWN_KERNEL : Need.LOCAL_AGENTS)
                 .tools("gcc", "tgtd", "nbdfuse");
         try (Cluster cluster = (tunnel ? spec.beforeStart(Tunnels::enable) : spec).create()) {
-            List<Stack> stacks = new ClientStacks(cluster, engine, bench.slowDisks, mebibytes).start();
+            List<Stack> stacks = new ClientStacks(cluster, engine, groups, bench.slowDisks, mebibytes).start();
             stacks.forEach(stack -> prepare(cluster, stack));
             if (bench.slowDisks) {
                 cluster.nodes().stream()
@@ -68,7 +70,7 @@ final class ClientBenchmark {
             }
             bench.repeat("clients", round -> runRound(cluster, stacks, round));
             // Check that the replicas are still up to date. Otherwise the figures would not include replication.
-            ClientStacks.GROUPS.forEach(group -> cluster.home().sfo.must("move " + group + " --dry-run"));
+            groups.forEach(group -> cluster.home().sfo.must("move " + group + " --dry-run"));
             print(stacks);
             if (tunnel) {
                 String sent = cluster.home()
@@ -141,7 +143,7 @@ final class ClientBenchmark {
     }
 
     private void print(List<Stack> stacks) {
-        List<Stack> baselines = stacks.subList(0, stacks.size() - ClientStacks.GROUPS.size());
+        List<Stack> baselines = stacks.subList(0, stacks.size() - groups.size());
         System.out.println("Medians of " + bench.runs + " rounds: time, ratio to the plain servers,"
                 + (engine == Engine.DRBD ? " ratio to those on manually configured DRBD," : "")
                 + " [flushes per operation, active + standby]");

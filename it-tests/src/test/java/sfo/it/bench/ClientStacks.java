@@ -17,13 +17,16 @@ import sfo.ops.exec.LoopDevice;
 import sfo.protocol.model.Engine;
 import sfo.protocol.model.IscsiTarget;
 
-/** Sets up the stacks that {@link ClientBenchmark} compares. All run on one pair, each with ext4 on disks of its own. */
+/** Sets up the stacks that {@link ClientBenchmark} compares. All run on one pair, each on disks of its own. */
 final class ClientStacks {
     static final String PLAIN = "plain";
     static final String MANUAL_DRBD = "manual";
 
     /** The durability modes, each of which is also the name of its group. */
-    static final List<String> GROUPS = List.of("strict", "client");
+    static final List<String> MODES = List.of("strict", "client");
+
+    /** The groups that compare the file systems, both with strict durability. */
+    static final List<String> FILE_SYSTEMS = List.of("ext4", "btrfs");
 
     /** The field of a block device's {@code stat} file that counts flushes. */
     private static final int FLUSH_FIELD = 15;
@@ -45,12 +48,14 @@ final class ClientStacks {
     private final Cluster cluster;
     private final Node a;
     private final Engine engine;
+    private final List<String> names;
     private final boolean simulatedDisks;
     private final int lunMebibytes;
     private final int volumeMebibytes;
 
     /** @param cluster a cluster that has not been powered on yet */
-    ClientStacks(Cluster cluster, Engine engine, boolean slowDisks, int lunMebibytes) {
+    ClientStacks(Cluster cluster, Engine engine, List<String> names, boolean slowDisks, int lunMebibytes) {
+        this.names = names;
         this.cluster = cluster;
         this.a = cluster.home();
         this.engine = engine;
@@ -65,7 +70,7 @@ final class ClientStacks {
         // Both appliances get a drive, so that later devices have the same names on each.
         Drive single = addDrives(PLAIN).get(0);
         List<Stack> groups = new ArrayList<>();
-        for (String group : GROUPS) {
+        for (String group : names) {
             groups.add(new Stack(
                     group, "10.77.0." + (100 + groups.size()), "/srv/sfo/" + group + "/tank", addDrives(group)));
         }
@@ -82,7 +87,7 @@ final class ClientStacks {
         groups.forEach(this::createGroup);
         servers.start(lunMebibytes);
         stacks.addAll(groups);
-        GROUPS.forEach(group -> a.sfo.awaitDryRun("move " + group));
+        names.forEach(group -> a.sfo.awaitDryRun("move " + group));
         Wait.until(
                 "the plain NFS server answers",
                 () -> cluster.real()
@@ -96,10 +101,11 @@ final class ClientStacks {
         String group = stack.name();
         a.sfo.must("group create " + group + " --member a --member b --home a --nic a=eth0 --nic b=eth0 --address "
                 + stack.address() + "/24 --gateway 10.77.0.254 -y");
-        a.sfo.must("group set " + group + " -y --durability " + group);
-        a.sfo.must("cdp create %s/tank --size %sM --engine %s --backing a=%s --backing b=%s"
+        a.sfo.must("group set " + group + " -y --durability " + (MODES.contains(group) ? group : "strict"));
+        a.sfo.must("cdp create %s/tank --fs %s --size %sM --engine %s --backing a=%s --backing b=%s"
                 .formatted(
                         group,
+                        FILE_SYSTEMS.contains(group) ? group : "ext4",
                         volumeMebibytes,
                         engine.word(),
                         stack.drives().get(0).device(),
