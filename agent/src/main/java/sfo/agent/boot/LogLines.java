@@ -7,7 +7,9 @@ import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.ContextAwareBase;
+import ch.qos.logback.core.spi.FilterReply;
 
 /**
  * Configures logging: one line per event on stderr, where the service manager collects it. {@code SFO_LOG} and
@@ -28,6 +30,19 @@ public final class LogLines extends ContextAwareBase implements Configurator {
         stderr.setContext(context);
         stderr.setTarget("System.err");
         stderr.setEncoder(encoder);
+        stderr.addFilter(new Filter<>() {
+            /** Akka reports this as an error whenever a peer shuts down in an orderly way. */
+            @Override
+            public FilterReply decide(ILoggingEvent event) {
+                String cause = event.getThrowableProxy() == null
+                        ? ""
+                        : event.getThrowableProxy().getMessage();
+                return event.getLoggerName().startsWith("akka")
+                                && (event.getFormattedMessage() + cause).contains("Unexpected termination of TLS actor")
+                        ? FilterReply.DENY
+                        : FilterReply.NEUTRAL;
+            }
+        });
         stderr.start();
         Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);

@@ -358,14 +358,12 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
         boolean anothers = released || !state.isOf(boot);
         SagaDecision decision = SagaRules.on(state, input, mayOpen.getAsBoolean(), anothers, Instant.now());
         for (SagaEvent event : decision.events()) {
+            SagaLog.write(saga, event, reversal.isPresent());
             if (event instanceof SagaEvent.StepIntended e) {
                 CrashPoint.BEFORE_INTENT.pass(e.step(), false);
             } else if (event instanceof SagaEvent.InverseIntended e) {
                 CrashPoint.BEFORE_INTENT.pass(e.step(), true);
-            } else if (event instanceof SagaEvent.TurnedBack e) {
-                context.getLog().info("{}: rolling back: {}", saga, e.why());
-            } else if (event instanceof SagaEvent.UndoGivenUp e) {
-                context.getLog().warn("{}: undo abandoned, restarting the group's resources: {}", saga, e.why());
+            } else if (event instanceof SagaEvent.UndoGivenUp) {
                 goesBack = false;
             }
         }

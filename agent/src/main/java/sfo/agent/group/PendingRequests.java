@@ -61,7 +61,7 @@ final class PendingRequests {
         if (who == null) {
             return;
         }
-        // An undo continues the failover's saga, so do not report the failover's old step results as progress.
+        // An undo or a resume continues an earlier saga, so do not report its old step results as progress.
         boolean inherited = who.shown().isEmpty()
                 && (state.undo().isPresent() || state.ended().isPresent());
         for (Views.StepView step : SagaViews.steps(state)) {
@@ -69,8 +69,9 @@ final class PendingRequests {
             Resource resource = state.plan().step(step.id()).orElseThrow().resource();
             boolean reverts = step.state().equals("undoing") || step.state().equals("undone");
             // Do not show the revert of a verification step, because that step changed nothing.
-            boolean shown =
-                    reverts ? !resource.isProof() : !inherited && !step.state().equals("waiting");
+            boolean shown = reverts
+                    ? !resource.isProof() && !(inherited && step.state().equals("undone"))
+                    : !inherited && !step.state().equals("waiting");
             if (news && shown) {
                 String title = reverts ? resource.reversal() : step.title();
                 who.progress().accept(new Progress(saga, step.id(), title, step.state(), step.millis(), step.detail()));

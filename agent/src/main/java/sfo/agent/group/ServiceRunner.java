@@ -139,7 +139,8 @@ final class ServiceRunner {
                 run.text() + "; failed to record this run for the next active appliance: " + why);
     }
 
-    private ServiceRun outcome(GroupDefinition definition, AutoService service, ServiceHistory begun) throws TakenAway { ServiceRun run = begun.last().orElseThrow();
+    private ServiceRun outcome(GroupDefinition definition, AutoService service, ServiceHistory begun) throws TakenAway {
+        ServiceRun run = begun.last().orElseThrow();
         String group = definition.name();
         try {
             if (!service.destination().isEmpty()) {
@@ -155,7 +156,17 @@ final class ServiceRunner {
                                     definition,
                                     service,
                                     Call.within(RSYNC_TIMEOUT).whileProgressing());
-                case TIER -> tier(group, service, AutoRules.tieringTime(service, begun.runs().stream().skip(1).map(ServiceRun::started).findFirst(), run.started()));
+                case TIER ->
+                    tier(
+                            group,
+                            service,
+                            AutoRules.tieringTime(
+                                    service,
+                                    begun.runs().stream()
+                                            .skip(1)
+                                            .map(ServiceRun::started)
+                                            .findFirst(),
+                                    run.started()));
             };
             return new ServiceRun(self, run.started(), Optional.of(clock.instant()), Outcome.DONE, text);
         } catch (TakenAway e) {
@@ -235,12 +246,20 @@ final class ServiceRunner {
         List<String> there = AutoRules.own(service, host.sent(group, service, call));
         Optional<String> since = AutoRules.common(service, here, there);
         // A failed run can leave the datasets of a copy at different snapshots. Each continues from its own.
-List<String> bases = since.isEmpty() ? List.of() : host.bases(group, service, since.get(), call);
-for (String old : here) { if (!bases.contains(old)) { host.removeSnapshot(group, service, old, call); } }
-String name = AutoRules.snapshot(service, there, at);
-List<String> remarks = host.sendRestorable(definition, service, name, since, call);
-for (String old : here) { if (bases.contains(old)) { host.removeSnapshot(group, service, old, call); } }
-List<String> gone = AutoRules.expired(
+        List<String> bases = since.isEmpty() ? List.of() : host.bases(group, service, since.get(), call);
+        for (String old : here) {
+            if (!bases.contains(old)) {
+                host.removeSnapshot(group, service, old, call);
+            }
+        }
+        String name = AutoRules.snapshot(service, there, at);
+        List<String> remarks = host.sendRestorable(definition, service, name, since, call);
+        for (String old : here) {
+            if (bases.contains(old)) {
+                host.removeSnapshot(group, service, old, call);
+            }
+        }
+        List<String> gone = AutoRules.expired(
                 service, Stream.concat(there.stream(), Stream.of(name)).toList(), at);
         for (String old : gone) {
             host.removeSent(group, service, old, call);

@@ -96,13 +96,15 @@ public interface ServiceRuns {
     List<String> sent(String group, AutoService service, Call call) throws HostException;
 
     /**
- * The snapshots that the next send needs.
- *
- * @param since a snapshot that both the volume and the destination have
- */
-default List<String> bases(String group, AutoService service, String since, Call call) throws HostException { return List.of(since); }
+     * The snapshots that the next send needs.
+     *
+     * @param since a snapshot that both the volume and the destination have
+     */
+    default List<String> bases(String group, AutoService service, String since, Call call) throws HostException {
+        return List.of(since);
+    }
 
-/** Sends a snapshot to the destination: incrementally from the common snapshot {@code since}, or else in full. */
+    /** Sends a snapshot to the destination: incrementally from the common snapshot {@code since}, or else in full. */
     void send(String group, AutoService service, String name, Optional<String> since, Call call) throws HostException;
 
     void removeSent(String group, AutoService service, String name, Call call) throws HostException;

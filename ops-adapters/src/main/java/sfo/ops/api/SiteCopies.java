@@ -38,19 +38,24 @@ public interface SiteCopies {
     List<Copy> find(String group, String location, Call call) throws HostException;
 
     /**
- * Like {@link #find}, but returns every state that the location has kept, in the order in which they were made.
- */
-default List<Copy> states(String group, String location, Call call) throws HostException { return find(group, location, call); }
+     * Like {@link #find}, but returns every state that the location has kept, in the order in which they were made.
+     */
+    default List<Copy> states(String group, String location, Call call) throws HostException {
+        return find(group, location, call);
+    }
 
-/**
- * Downloads one path of a state, or nothing if the state lacks it.
- *
- * @param path relative to the volume's root, and within the copied directory
- * @param acceptLoss whether to download what there is of a damaged state
- */
-default void fetch(Copy copy, String path, boolean acceptLoss, VolumeSnapshots.Download download) throws HostException { throw new HostException("this host cannot read single paths of a copy"); }
+    /**
+     * Downloads one path of a state, or nothing if the state lacks it.
+     *
+     * @param path relative to the volume's root, and within the copied directory
+     * @param acceptLoss whether to download what there is of a damaged state
+     */
+    default void fetch(Copy copy, String path, boolean acceptLoss, VolumeSnapshots.Download download)
+            throws HostException {
+        throw new HostException("this host cannot read single paths of a copy");
+    }
 
-Check check(Copy copy, Call call) throws HostException;
+    Check check(Copy copy, Call call) throws HostException;
 
     Content content(String group, String volume, List<Copy> copies) throws HostException;
 

@@ -237,9 +237,15 @@ public final class VolumeServices implements ServiceRuns {
 
     @Override
     public List<String> bases(String group, AutoService service, String since, Call call) throws HostException {
-return gate.pass(group, service, call, tagged -> need(group, service).bases(since, Destination.parse(service.destination()), tagged)); }
+        return gate.pass(
+                group,
+                service,
+                call,
+                tagged -> need(group, service).bases(since, Destination.parse(service.destination()), tagged));
+    }
 
-@Override public void send(String group, AutoService service, String name, Optional<String> since, Call call)
+    @Override
+    public void send(String group, AutoService service, String name, Optional<String> since, Call call)
             throws HostException {
         gate.pass(group, service, call, tagged -> {
             need(group, service).send(name, since, Destination.parse(service.destination()), tagged);
@@ -267,7 +273,11 @@ return gate.pass(group, service, call, tagged -> need(group, service).bases(sinc
                 service,
                 call,
                 unlock -> gate.pass(
-                        group.name(), service, call, tagged -> restorable.sync(group, service, unlock, () -> needAllowed(group.name(), service), tagged)));
+                        group.name(),
+                        service,
+                        call,
+                        tagged -> restorable.sync(
+                                group, service, unlock, () -> needAllowed(group.name(), service), tagged)));
     }
 
     @Override

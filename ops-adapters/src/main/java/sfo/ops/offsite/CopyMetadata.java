@@ -1,10 +1,10 @@
 package sfo.ops.offsite;
 
-import java.util.stream.Stream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -14,9 +14,8 @@ import sfo.protocol.model.Destination;
 
 /** Writes the {@code .sfo} directory of an rsync destination during one run. Not thread-safe. */
 final class CopyMetadata {
-    
-private static final String PROBE = "probe";
-    
+
+    private static final String PROBE = "probe";
 
     private final Exec exec;
     private final Destination to;
@@ -36,15 +35,17 @@ private static final String PROBE = "probe";
     }
 
     /** The local directory that {@link #publish} uploads. */
-Path directory(RunHistory.Run run) throws HostException {
-RunFiles.folder(tree.resolve(run.directory()), "rwx------");
-return tree.resolve(run.directory()); }
+    Path directory(RunHistory.Run run) throws HostException {
+        RunFiles.folder(tree.resolve(run.directory()), "rwx------");
+        return tree.resolve(run.directory());
+    }
 
-private Path directory() {
+    private Path directory() {
         return tree.resolve(RsyncCopy.META);
     }
 
-    private List<String> upload(String files, String... more) { List<String> arguments = RsyncCopy.only(List.of(files));
+    private List<String> upload(String files, String... more) {
+        List<String> arguments = RsyncCopy.only(List.of(files));
         arguments.addAll(List.of("--ignore-times", "--no-perms", "--no-owner", "--no-group", "--no-times"));
         arguments.addAll(List.of(more));
         arguments.addAll(List.of("--", tree + "/", to.text() + "/"));
@@ -67,14 +68,17 @@ private Path directory() {
         rsync.run(upload(RsyncCopy.META + "/" + RsyncCopy.MANIFEST, options), call);
     }
 
-/** Uploads the run's prepared files. */
-void publish(RunHistory.Run run, Call call) throws HostException { rsync.run(upload(run.directory() + "/***"), call); }
+    /** Uploads the run's prepared files. */
+    void publish(RunHistory.Run run, Call call) throws HostException {
+        rsync.run(upload(run.directory() + "/***"), call);
+    }
 
-/** Makes the run's state the newest. The state counts as complete only afterwards, so that the one before it cannot expire too early. */
-void complete(RunHistory.Run run, CopyManifest manifest, Call call) throws HostException {
-writeManifest(manifest, call);
-RunFiles.write(directory(run).resolve(RsyncCopy.MANIFEST), manifest.text());
-rsync.run(upload(run.directory() + "/" + RsyncCopy.MANIFEST), call); }
+    /** Makes the run's state the newest. The state counts as complete only afterwards, so that the one before it cannot expire too early. */
+    void complete(RunHistory.Run run, CopyManifest manifest, Call call) throws HostException {
+        writeManifest(manifest, call);
+        RunFiles.write(directory(run).resolve(RsyncCopy.MANIFEST), manifest.text());
+        rsync.run(upload(run.directory() + "/" + RsyncCopy.MANIFEST), call);
+    }
 
     /**
      * The rsync options that preserve file owners at the destination; empty if owners cannot be preserved. For an SSH
@@ -95,8 +99,6 @@ rsync.run(upload(run.directory() + "/" + RsyncCopy.MANIFEST), call); }
         return Optional.of(List.of(RsyncCopy.FAKE_SUPER_OPTION));
     }
 
-
-
     /** Uploads an empty file that belongs to root. */
     private Exec.Output probe(Call call, String... options) throws HostException {
         String file = tree.resolve(PROBE).toString();
@@ -106,18 +108,34 @@ rsync.run(upload(run.directory() + "/" + RsyncCopy.MANIFEST), call); }
         return rsync.attempt(arguments, "", call);
     }
 
-/** The options that move what a transfer deletes or overwrites into a directory of the destination. */
-List<String> retainingIn(String directory) {
-// Use an absolute path over SSH, because rrsync resolves a relative path against its own root.
-String base = to.kind() == Destination.Kind.SSH ? to.text().substring(to.text().indexOf('/')) + "/" : "";
-return List.of("--backup", "--backup-dir=" + base + directory); }
+    /** The options that move what a transfer deletes or overwrites into a directory of the destination. */
+    List<String> retainingIn(String directory) {
+        // Use an absolute path over SSH, because rrsync resolves a relative path against its own root.
+        String base = to.kind() == Destination.Kind.SSH
+                ? to.text().substring(to.text().indexOf('/')) + "/"
+                : "";
+        return List.of("--backup", "--backup-dir=" + base + directory);
+    }
 
-/** Removes files and directories below {@code .sfo}. States go first, so that none is offered without its files. */
-void remove(List<String> paths, Call call) throws HostException {
-for (boolean states : List.of(true, false)) {
-List<String> some = paths.stream().filter(path -> path.startsWith(RunHistory.STATES) == states).toList();
-if (!some.isEmpty()) {
-List<String> options = RsyncCopy.only(some.stream().flatMap(path -> Stream.of(path, path + "/***")).toList());
-options.add("--delete");
-marks.upload(some.stream().map(path -> path.substring(0, path.lastIndexOf('/'))).distinct().toList(), options, call); } } }
+    /** Removes files and directories below {@code .sfo}. States go first, so that none is offered without its files. */
+    void remove(List<String> paths, Call call) throws HostException {
+        for (boolean states : List.of(true, false)) {
+            List<String> some = paths.stream()
+                    .filter(path -> path.startsWith(RunHistory.STATES) == states)
+                    .toList();
+            if (!some.isEmpty()) {
+                List<String> options = RsyncCopy.only(some.stream()
+                        .flatMap(path -> Stream.of(path, path + "/***"))
+                        .toList());
+                options.add("--delete");
+                marks.upload(
+                        some.stream()
+                                .map(path -> path.substring(0, path.lastIndexOf('/')))
+                                .distinct()
+                                .toList(),
+                        options,
+                        call);
+            }
+        }
+    }
 }

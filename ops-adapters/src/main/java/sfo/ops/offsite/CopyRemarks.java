@@ -31,8 +31,8 @@ final class CopyRemarks {
                         .noneMatch(other -> other.kind() == AutoService.Kind.SYNC
                                 && other.volume().equals(volume.name())))
                 .forEach(volume -> omitted.add("volume " + volume.name() + " (no sync service)"));
-        
-String first = group.volumes().get(0).name();
+
+        String first = group.volumes().get(0).name();
         if (!copy.hasSecretsOf(first)) {
             omitted.add(
                     service.copiesSecrets()

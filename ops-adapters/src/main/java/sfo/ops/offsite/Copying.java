@@ -126,7 +126,12 @@ public final class Copying {
     }
 
     public String sync(String group, AutoService service, Call call) throws HostException {
-        return withSnapshot(group, service, call, snapshot -> transfer(service, source(group, service, snapshot, call), List.of(), call).toString());
+        return withSnapshot(
+                group,
+                service,
+                call,
+                snapshot -> transfer(service, source(group, service, snapshot, call), List.of(), call)
+                        .toString());
     }
 
     /** Takes a temporary snapshot if the file system shows snapshots as directories. */
@@ -149,47 +154,81 @@ public final class Copying {
         }
     }
 
-/**
- * What a sync reads.
- *
- * @param excluded the entries of {@code root} that it leaves out
- */
-record Source(Path root, SourceTree tree, List<String> excluded) {}
+    /**
+     * What a sync reads.
+     *
+     * @param excluded the entries of {@code root} that it leaves out
+     */
+    record Source(Path root, SourceTree tree, List<String> excluded) {}
 
-/** How much a transfer has copied. */
-record Totals(long files, long bytes) {
-Totals plus(Totals other) { return new Totals(files + other.files, bytes + other.bytes); }
+    /** How much a transfer has copied. */
+    record Totals(long files, long bytes) {
+        Totals plus(Totals other) {
+            return new Totals(files + other.files, bytes + other.bytes);
+        }
 
-@Override public String toString() { return files + " files copied, " + bytes + " bytes"; } }
+        @Override
+        public String toString() {
+            return files + " files copied, " + bytes + " bytes";
+        }
+    }
 
-/**
- * The service's directory, in the snapshot if there is one; otherwise the LUNs are left out. Symbolic links are first
- * resolved on the live volume, because a link in the snapshot could lead back to the live files.
- */
-Source source(String group, AutoService service, Optional<Path> snapshot, Call call) throws HostException {
-SourceTree tree = tree(group, service, call);
-Path root = snapshot.isPresent() ? snapshot.get().resolve(tree.directory()) : source(group, service);
-return new Source(root, tree, snapshot.isPresent() || !root.normalize().equals(place.root(group, service.volume())) ? OWN : OWN_AND_LUNS); }
+    /**
+     * The service's directory, in the snapshot if there is one; otherwise the LUNs are left out. Symbolic links are first
+     * resolved on the live volume, because a link in the snapshot could lead back to the live files.
+     */
+    Source source(String group, AutoService service, Optional<Path> snapshot, Call call) throws HostException {
+        SourceTree tree = tree(group, service, call);
+        Path root = snapshot.isPresent() ? snapshot.get().resolve(tree.directory()) : source(group, service);
+        return new Source(
+                root,
+                tree,
+                snapshot.isPresent() || !root.normalize().equals(place.root(group, service.volume()))
+                        ? OWN
+                        : OWN_AND_LUNS);
+    }
 
-/** Updates the files at the destination whose size or modification time differs. */
-Totals transfer(AutoService service, Source source, List<String> options, Call call) throws HostException {
-return run(service, transfers(service, source.root(), source.tree(), source.excluded()), options, call); }
+    /** Updates the files at the destination whose size or modification time differs. */
+    Totals transfer(AutoService service, Source source, List<String> options, Call call) throws HostException {
+        return run(service, transfers(service, source.root(), source.tree(), source.excluded()), options, call);
+    }
 
-/** Updates those of the named files whose content differs. */
-Totals transferByContent(AutoService service, Source source, Path names, List<String> options, Call call) throws HostException {
-// Disable the timeout, because rsync sends nothing while it reads a large file.
-List<String> arguments = List.of("--checksum", "--timeout=0", "--ignore-missing-args", "--from0", "--files-from=" + names, "--", source.root() + "/", Destination.parse(service.destination()).text() + "/");
-return run(service, List.of(arguments), options, call); }
+    /** Updates those of the named files whose content differs. */
+    Totals transferByContent(AutoService service, Source source, Path names, List<String> options, Call call)
+            throws HostException {
+        // Disable the timeout, because rsync sends nothing while it reads a large file.
+        List<String> arguments = List.of(
+                "--checksum",
+                "--timeout=0",
+                "--ignore-missing-args",
+                "--from0",
+                "--files-from=" + names,
+                "--",
+                source.root() + "/",
+                Destination.parse(service.destination()).text() + "/");
+        return run(service, List.of(arguments), options, call);
+    }
 
-private Totals run(AutoService service, List<List<String>> transfers, List<String> options, Call call) throws HostException {
-Destination to = Destination.parse(service.destination());
-Rsync rsync = new Rsync(exec, to, place.keepsOwners());
-Totals totals = new Totals(0, 0);
-for (List<String> arguments : transfers) {
-String stats = rsync.run(Stream.of(List.of("--stats", "--sparse"), options, arguments).flatMap(List::stream).toList(), call);
-totals = totals.plus(new Totals(number(stats, "Number of (?:regular )?files transferred"), number(stats, "Total transferred file size"))); }
-if (!rsync.fsyncs() && to.host().isEmpty()) { run(List.of("sync", "-f", to.text()), "", call); }
-return totals; }
+    private Totals run(AutoService service, List<List<String>> transfers, List<String> options, Call call)
+            throws HostException {
+        Destination to = Destination.parse(service.destination());
+        Rsync rsync = new Rsync(exec, to, place.keepsOwners());
+        Totals totals = new Totals(0, 0);
+        for (List<String> arguments : transfers) {
+            String stats = rsync.run(
+                    Stream.of(List.of("--stats", "--sparse"), options, arguments)
+                            .flatMap(List::stream)
+                            .toList(),
+                    call);
+            totals = totals.plus(new Totals(
+                    number(stats, "Number of (?:regular )?files transferred"),
+                    number(stats, "Total transferred file size")));
+        }
+        if (!rsync.fsyncs() && to.host().isEmpty()) {
+            run(List.of("sync", "-f", to.text()), "", call);
+        }
+        return totals;
+    }
 
     /** How many files and directories at the destination a sync would delete or overwrite now. */
     long countLosses(String group, AutoService service, Call call) throws HostException {

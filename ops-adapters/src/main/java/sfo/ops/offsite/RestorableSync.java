@@ -1,6 +1,5 @@
 package sfo.ops.offsite;
 
-import sfo.ops.snapshot.files.Cancellation;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,6 +13,7 @@ import java.util.UUID;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
+import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.volume.snapshot.Place;
 import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.ops.volume.snapshot.VolumeIdentity;
@@ -32,12 +32,23 @@ public record RestorableSync(Exec exec, Place place, SyncViews views, Path uploa
      * @param unlock releases the volume's lock as soon as a snapshot exists. A sync of the live files keeps the lock
      *     until it ends, so that no restore can start
      */
-    public String sync(GroupDefinition group, AutoService service, Runnable unlock, Cancellation cancellation, Call call) throws HostException {
-SyncRun run = new SyncRun(this, group, service, Instant.now(), cancellation, call);
-return new Copying(exec, place).withSnapshot(group.name(), service, call, snapshot -> { if (snapshot.isEmpty()) { return fromView(run, unlock); } unlock.run(); return run.copy(snapshot); });
+    public String sync(
+            GroupDefinition group, AutoService service, Runnable unlock, Cancellation cancellation, Call call)
+            throws HostException {
+        SyncRun run = new SyncRun(this, group, service, Instant.now(), cancellation, call);
+        return new Copying(exec, place).withSnapshot(group.name(), service, call, snapshot -> {
+            if (snapshot.isEmpty()) {
+                return fromView(run, unlock);
+            }
+            unlock.run();
+            return run.copy(snapshot);
+        });
     }
 
-    private String fromView(SyncRun run, Runnable unlock) throws HostException {GroupDefinition group = run.group(); AutoService service = run.service(); Call call = run.call();
+    private String fromView(SyncRun run, Runnable unlock) throws HostException {
+        GroupDefinition group = run.group();
+        AutoService service = run.service();
+        Call call = run.call();
         try {
             Optional<Path> view;
             try {
@@ -59,7 +70,10 @@ return new Copying(exec, place).withSnapshot(group.name(), service, call, snapsh
      * Copies the live files after a failed snapshot, unless that would overwrite a point-in-time copy. The run fails if
      * LUNs had to be left out.
      */
-    private String withoutView(SyncRun run, HostException cause) throws HostException {GroupDefinition group = run.group(); AutoService service = run.service(); Call call = run.call();
+    private String withoutView(SyncRun run, HostException cause) throws HostException {
+        GroupDefinition group = run.group();
+        AutoService service = run.service();
+        Call call = run.call();
         views.close(group.name(), service, call);
         if (hasPointInTimeCopy(service, call)) {
             throw new HostException("the snapshot failed, so the copy was left as it is: " + cause.getMessage(), cause);
@@ -84,12 +98,6 @@ return new Copying(exec, place).withSnapshot(group.name(), service, call, snapsh
             return false;
         }
     }
-
-
-
-
-
-
 
     /** Stores the manifest on the volume, so that the next snapshot contains it. */
     public CopyManifest describeStream(GroupDefinition group, AutoService service, SnapshotVolume volume, Call call)

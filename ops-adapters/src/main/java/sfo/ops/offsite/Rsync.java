@@ -1,7 +1,7 @@
 package sfo.ops.offsite;
 
-import java.nio.file.Files;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,11 +19,14 @@ import sfo.protocol.model.Destination;
 
 /** Runs rsync against one destination for one run of a service. Not thread-safe. */
 public final class Rsync {
-/** Some files were not transferred, and the others were. */
-static final class Incomplete extends HostException { private static final long serialVersionUID = 1L;
+    /** Some files were not transferred, and the others were. */
+    static final class Incomplete extends HostException {
+        private static final long serialVersionUID = 1L;
 
-Incomplete(String message) { super(message); } }
-
+        Incomplete(String message) {
+            super(message);
+        }
+    }
 
     private static final int PARTIAL = 23;
     private static final int VANISHED = 24;
@@ -38,7 +41,8 @@ Incomplete(String message) { super(message); } }
     private final Exec exec;
     private final List<String> command =
             new ArrayList<>(List.of("rsync", "--archive", "--hard-links", "--one-file-system", "--timeout=300"));
-    private final boolean overSsh; private boolean fsync = true;
+    private final boolean overSsh;
+    private boolean fsync = true;
 
     Rsync(Exec exec, Destination to, boolean keepsOwners) {
         this.exec = exec;
@@ -46,19 +50,25 @@ Incomplete(String message) { super(message); } }
             command.addAll(List.of("--numeric-ids", "--acls", "--xattrs"));
         }
         if (to.kind() == Destination.Kind.DAEMON) {
-            command.add("--contimeout=15"); }
-overSsh = to.kind() != Destination.Kind.DAEMON && to.host().isPresent(); }
+            command.add("--contimeout=15");
+        }
+        overSsh = to.kind() != Destination.Kind.DAEMON && to.host().isPresent();
+    }
 
-/**
- * The start of each command. Commands with the same tag share one SSH login, which ends a few seconds after the last.
- * Other tags get their own, because stopping a service kills the login that it has started.
- */
-private List<String> command(Call call) {
-List<String> argv = new ArrayList<>(command);
-if (overSsh) {
-String shared = " -o ControlMaster=auto -o ControlPersist=10 -o ControlPath=/run/sfo-ssh-" + Integer.toHexString(call.tag().hashCode()) + "-%C";
-argv.add("--rsh=" + String.join(" ", SnapshotVolume.SSH) + (Files.isWritable(Path.of("/run")) ? shared : "")); }
-return argv; }
+    /**
+     * The start of each command. Commands with the same tag share one SSH login, which ends a few seconds after the last.
+     * Other tags get their own, because stopping a service kills the login that it has started.
+     */
+    private List<String> command(Call call) {
+        List<String> argv = new ArrayList<>(command);
+        if (overSsh) {
+            String shared = " -o ControlMaster=auto -o ControlPersist=10 -o ControlPath=/run/sfo-ssh-"
+                    + Integer.toHexString(call.tag().hashCode()) + "-%C";
+            argv.add("--rsh=" + String.join(" ", SnapshotVolume.SSH)
+                    + (Files.isWritable(Path.of("/run")) ? shared : ""));
+        }
+        return argv;
+    }
 
     /** Turns off rsync's fsync, for a caller that flushes the whole file system afterwards. */
     Rsync withoutFsync() {
@@ -160,8 +170,9 @@ return argv; }
                         "--no-hard-links",
                         "--no-acls",
                         "--no-xattrs",
-// rsync sends nothing while it computes the checksums of large files.
-"--timeout=0", "-ii",
+                        // rsync sends nothing while it computes the checksums of large files.
+                        "--timeout=0",
+                        "-ii",
                         "--out-format=%i|%n"),
                 from,
                 to,
@@ -177,7 +188,9 @@ return argv; }
         return attempt(arguments, files.stream().map(file -> "/" + file + "\0").collect(Collectors.joining()), call);
     }
 
-    Exec.Output attempt(List<String> arguments, String stdin, Call call) throws HostException { List<String> argv = command(call); if (fsync) {
+    Exec.Output attempt(List<String> arguments, String stdin, Call call) throws HostException {
+        List<String> argv = command(call);
+        if (fsync) {
             argv.add("--fsync");
         }
         argv.addAll(arguments);
@@ -199,8 +212,9 @@ return argv; }
     /** Quotes only the end of the output, which may have a line for every file. */
     static HostException failure(String tool, Exec.Output output) {
         String text = (output.err().isBlank() ? output.out() : output.err()).strip();
-        String message = tool + " exited with status " + output.exit() + ": " + (text.length() > LONGEST_ERROR ? "…" + text.substring(text.length() - LONGEST_ERROR) : text);
-return output.exit() == PARTIAL ? new Incomplete(message) : new HostException(message);
+        String message = tool + " exited with status " + output.exit() + ": "
+                + (text.length() > LONGEST_ERROR ? "…" + text.substring(text.length() - LONGEST_ERROR) : text);
+        return output.exit() == PARTIAL ? new Incomplete(message) : new HostException(message);
     }
 
     /** Maps each itemized name to its update type and file type. */
@@ -214,7 +228,7 @@ return output.exit() == PARTIAL ? new Incomplete(message) : new HostException(me
     }
 
     /** A name that rsync has printed, as text. */
-public static String unescape(String name) {
+    public static String unescape(String name) {
         String bytes = new String(name.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
         return new String(unescapeBytes(bytes).getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
@@ -225,9 +239,13 @@ public static String unescape(String name) {
                 .replaceAll(octal -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(octal.group(1), 8))));
     }
 
-/** The option that excludes a directory, given by its literal path from the root of the transfer. */
-static String exclude(String directory) { return "--exclude=/" + literal(directory) + "/***"; }
+    /** The option that excludes a directory, given by its literal path from the root of the transfer. */
+    static String exclude(String directory) {
+        return "--exclude=/" + literal(directory) + "/***";
+    }
 
-/** The pattern that matches only this path. */
-static String literal(String path) { return path.replaceAll("[*?\\[\\\\]", "[\\\\$0]"); }
+    /** The pattern that matches only this path. */
+    static String literal(String path) {
+        return path.replaceAll("[*?\\[\\\\]", "[\\\\$0]");
+    }
 }

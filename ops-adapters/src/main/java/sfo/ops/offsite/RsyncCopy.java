@@ -31,7 +31,7 @@ public record RsyncCopy(Exec exec, Destination at) {
     public static final String BEGUN = "begun";
 
     /** The list of files and the checksums that release 0.3.0 wrote, instead of the states of {@link RunHistory}. */
-public static final String FILE_LIST = "files";
+    public static final String FILE_LIST = "files";
 
     public static final String FILE_SUMS = "sums";
     /** The directory of secrets, beside a manifest. It has a subdirectory for each volume. */
@@ -124,28 +124,42 @@ public static final String FILE_LIST = "files";
     }
 
     /** Lists every version of the files at or below a path, in the format of {@link #FILE_LIST}: the current and the retained ones. */
-public void listVersions(String path, Path into, Call call) throws HostException {
-String pattern = Rsync.literal(path);
-List<String> filter = path.isEmpty() ? List.of("--include=/" + RunHistory.DELETED, "--exclude=/.sfo/*", "--exclude=/lost+found")
-: only(Stream.of(pattern, RunHistory.DELETED + "*/" + pattern).flatMap(top -> Stream.of(top, top + "/***")).toList());
-new Rsync(exec, at, false).list(from(filter), into, call); }
+    public void listVersions(String path, Path into, Call call) throws HostException {
+        String pattern = Rsync.literal(path);
+        List<String> filter = path.isEmpty()
+                ? List.of("--include=/" + RunHistory.DELETED, "--exclude=/.sfo/*", "--exclude=/lost+found")
+                : only(Stream.of(pattern, RunHistory.DELETED + "*/" + pattern)
+                        .flatMap(top -> Stream.of(top, top + "/***"))
+                        .toList());
+        new Rsync(exec, at, false).list(from(filter), into, call);
+    }
 
-/** Has the copy's host read the named files of one directory, and lists them in the format of {@link #FILE_SUMS}. */
-public void listSums(String directory, Path names, Path into, Call call) throws HostException {
-new Rsync(exec, at, false).checksums(named(directory, names), into, call); }
+    /** Has the copy's host read the named files of one directory, and lists them in the format of {@link #FILE_SUMS}. */
+    public void listSums(String directory, Path names, Path into, Call call) throws HostException {
+        new Rsync(exec, at, false).checksums(named(directory, names), into, call);
+    }
 
-/** Downloads the content and the modification times of the named files of one directory. */
-public void download(String directory, Path names, Path into, boolean keepsEqual, Call call) throws HostException {
-List<String> options = new ArrayList<>(List.of("--sparse", "--no-perms", "--no-owner", "--no-group", "--no-links", "--no-D", "--no-hard-links"));
-if (!keepsEqual) { options.add("--ignore-times"); }
-options.addAll(named(directory, names));
-options.add(into + "/");
-new Rsync(exec, at, false).withoutFsync().run(options, call); }
+    /** Downloads the content and the modification times of the named files of one directory. */
+    public void download(String directory, Path names, Path into, boolean keepsEqual, Call call) throws HostException {
+        List<String> options = new ArrayList<>(List.of(
+                "--sparse", "--no-perms", "--no-owner", "--no-group", "--no-links", "--no-D", "--no-hard-links"));
+        if (!keepsEqual) {
+            options.add("--ignore-times");
+        }
+        options.addAll(named(directory, names));
+        options.add(into + "/");
+        new Rsync(exec, at, false).withoutFsync().run(options, call);
+    }
 
-private List<String> named(String directory, Path names) {
-return List.of("--from0", "--files-from=" + names, "--", at.text() + "/" + (directory.isEmpty() ? "" : directory + "/")); }
+    private List<String> named(String directory, Path names) {
+        return List.of(
+                "--from0",
+                "--files-from=" + names,
+                "--",
+                at.text() + "/" + (directory.isEmpty() ? "" : directory + "/"));
+    }
 
-private List<String> listing(Call call) throws HostException {
+    private List<String> listing(Call call) throws HostException {
         List<String> options = new ArrayList<>(ONLY_DATA);
         options.add("--exclude=/lost+found");
         if (isLocalWithStoredOwners()) {
@@ -156,7 +170,8 @@ private List<String> listing(Call call) throws HostException {
     }
 
     /** Downloads the data with its owners, ACLs, extended attributes, hard links and holes. */
-    public void download(Path into, List<String> more, Call call) throws HostException { List<String> options = new ArrayList<>(ONLY_DATA);
+    public void download(Path into, List<String> more, Call call) throws HostException {
+        List<String> options = new ArrayList<>(ONLY_DATA);
         options.addAll(List.of("--sparse", "--no-one-file-system"));
         options.addAll(more);
         if (isLocalWithStoredOwners()) {
@@ -171,10 +186,11 @@ private List<String> listing(Call call) throws HostException {
     }
 
     /** The options that limit {@link #download(Path, List, Call)} to one path, which is empty for everything. */
-public static List<String> onlyBelow(String path) {
-return path.isEmpty() ? List.of() : only(List.of(Rsync.literal(path), Rsync.literal(path) + "/***")); }
+    public static List<String> onlyBelow(String path) {
+        return path.isEmpty() ? List.of() : only(List.of(Rsync.literal(path), Rsync.literal(path) + "/***"));
+    }
 
-/** The SHA-256 of each file below a local directory, by its relative path. */
+    /** The SHA-256 of each file below a local directory, by its relative path. */
     public static Map<String, String> checksums(Exec exec, Path directory, Call call) throws HostException {
         return exec.need(
                         call, "env", "--chdir=" + directory, "find", ".", "-type", "f", "-exec", "sha256sum", "{}", "+")

@@ -1,112 +1,186 @@
 package sfo.ops.offsite;
-import java.util.ArrayList;
-import sfo.protocol.model.AutoService;
+
 import java.io.BufferedReader;
-import sfo.ops.api.Call;
-import sfo.ops.snapshot.files.Cancellation;
-import java.util.stream.Collectors;
-import sfo.ops.exec.Exec;
-import java.nio.file.Files;
-import java.util.function.Function;
-import sfo.ops.api.HostException;
 import java.io.IOException;
-import java.time.Instant;
-import java.util.List;
-import java.util.regex.Matcher;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-import java.nio.file.StandardCopyOption;
-import java.util.stream.Stream;
-import sfo.ops.offsite.listing.TreeScan;
 import java.io.Writer;
-import sfo.ops.offsite.listing.Listing;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
 import sfo.ops.offsite.listing.Entry;
+import sfo.ops.offsite.listing.Listing;
+import sfo.ops.offsite.listing.TreeScan;
+import sfo.ops.snapshot.files.Cancellation;
+import sfo.protocol.model.AutoService;
 
 /**
  * Lists a sync's source, and makes the destination's files equal to it. rsync skips a file with the same size and
  * modification time, which a client can arrange. So every skipped file that may have been written is compared by its content.
  */
 final class SyncTransfer {
-/** A line of rsync's log for a regular file that was sent. */
-private static final Pattern SENT = Pattern.compile("\\S+ \\S+ \\[\\d+] [<>]f\\S+ (.*)", Pattern.DOTALL);
+    /** A line of rsync's log for a regular file that was sent. */
+    private static final Pattern SENT = Pattern.compile("\\S+ \\S+ \\[\\d+] [<>]f\\S+ (.*)", Pattern.DOTALL);
 
-private final Exec exec;
-private final Copying copying;
-private final AutoService service;
-private final Copying.Source source;
-private final TreeScan scan;
-private final Path scratch;
-private final Call call;
-private final List<String> remarks = new ArrayList<>();
+    private final Exec exec;
+    private final Copying copying;
+    private final AutoService service;
+    private final Copying.Source source;
+    private final TreeScan scan;
+    private final Path scratch;
+    private final Call call;
+    private final List<String> remarks = new ArrayList<>();
 
-SyncTransfer(Exec exec, Copying copying, AutoService service, Copying.Source source, Cancellation cancellation, Path scratch, Call call) throws IOException {
-this.exec = exec; this.copying = copying; this.service = service; this.source = source;
-this.scan = new TreeScan(exec, source.root(), cancellation, call); this.scratch = scratch; this.call = call; }
+    SyncTransfer(
+            Exec exec,
+            Copying copying,
+            AutoService service,
+            Copying.Source source,
+            Cancellation cancellation,
+            Path scratch,
+            Call call)
+            throws IOException {
+        this.exec = exec;
+        this.copying = copying;
+        this.service = service;
+        this.source = source;
+        this.scan = new TreeScan(exec, source.root(), cancellation, call);
+        this.scratch = scratch;
+        this.call = call;
+    }
 
-List<String> remarks() { return remarks; }
+    List<String> remarks() {
+        return remarks;
+    }
 
-private Listing scratch(String name) { return new Listing(scratch.resolve(name)); }
+    private Listing scratch(String name) {
+        return new Listing(scratch.resolve(name));
+    }
 
-/** @param earlier a listing whose checksums can be reused */
-void list(Listing earlier, Instant began, boolean attributes, Listing into) throws IOException, HostException {
-source.tree().requireVisible(source.excluded());
-List<String> tooLong = scan.list(new TreeScan.Limits(
-path -> source.excluded().contains(path) || path.equals("lost+found") || path.endsWith("/" + Copying.LUN_LINKS),
-source.tree().below(source.excluded()).stream().map(Entry::escapeTyped).collect(Collectors.toSet()), attributes), began, scratch("files"));
-try (Writer out = scratch("excluded").writer()) {
-for (String path : tooLong) { out.write("/" + Rsync.literal(Entry.unescape(path)) + "\0"); } }
-if (!tooLong.isEmpty()) {
-remarks.add("left out: " + tooLong.size() + " paths of more than " + TreeScan.LONGEST_PATH + " bytes, such as " + Entry.shown(tooLong.get(0).substring(0, 80)) + "…"); }
-scan.addSums(scratch("files"), earlier, into); }
+    /** @param earlier a listing whose checksums can be reused */
+    void list(Listing earlier, Instant began, boolean attributes, Listing into) throws IOException, HostException {
+        source.tree().requireVisible(source.excluded());
+        List<String> tooLong = scan.list(
+                new TreeScan.Limits(
+                        path -> source.excluded().contains(path)
+                                || path.equals("lost+found")
+                                || path.endsWith("/" + Copying.LUN_LINKS),
+                        source.tree().below(source.excluded()).stream()
+                                .map(Entry::escapeTyped)
+                                .collect(Collectors.toSet()),
+                        attributes),
+                began,
+                scratch("files"));
+        try (Writer out = scratch("excluded").writer()) {
+            for (String path : tooLong) {
+                out.write("/" + Rsync.literal(Entry.unescape(path)) + "\0");
+            }
+        }
+        if (!tooLong.isEmpty()) {
+            remarks.add("left out: " + tooLong.size() + " paths of more than " + TreeScan.LONGEST_PATH
+                    + " bytes, such as " + Entry.shown(tooLong.get(0).substring(0, 80)) + "…");
+        }
+        scan.addSums(scratch("files"), earlier, into);
+    }
 
-/**
- * @param earlier the listings of the last complete run and of every run since
- * @param options returns the options of a pass, given the suffix of the directory for what it replaces
- */
-Copying.Totals transfer(Listing files, List<Listing> earlier, Function<String, List<String>> options) throws IOException, HostException {
-Copying.Totals totals;
-try { totals = pass(options.apply("")); } catch (Rsync.Incomplete e) {
-if (service.deletes()) { throw e; }
-// Without --delete, rsync does not let a file replace a directory that has content.
-totals = pass(Stream.concat(options.apply(RunHistory.REPLACED).stream(), Stream.of("--force")).toList());
-remarks.add("directories that files have replaced are kept in " + RunHistory.DELETED + "*" + RunHistory.REPLACED); }
-Path names = scratch.resolve("skipped");
-listSkipped(files, earlier, new Listing(names));
-return Files.size(names) == 0 ? totals : totals.plus(copying.transferByContent(service, source, names, options.apply(RunHistory.VERIFIED), call)); }
+    /**
+     * @param earlier the listings of the last complete run and of every run since
+     * @param options returns the options of a pass, given the suffix of the directory for what it replaces
+     */
+    Copying.Totals transfer(Listing files, List<Listing> earlier, Function<String, List<String>> options)
+            throws IOException, HostException {
+        Copying.Totals totals;
+        try {
+            totals = pass(options.apply(""));
+        } catch (Rsync.Incomplete e) {
+            if (service.deletes()) {
+                throw e;
+            }
+            // Without --delete, rsync does not let a file replace a directory that has content.
+            totals = pass(Stream.concat(options.apply(RunHistory.REPLACED).stream(), Stream.of("--force"))
+                    .toList());
+            remarks.add("directories that files have replaced are kept in " + RunHistory.DELETED + "*"
+                    + RunHistory.REPLACED);
+        }
+        Path names = scratch.resolve("skipped");
+        listSkipped(files, earlier, new Listing(names));
+        return Files.size(names) == 0
+                ? totals
+                : totals.plus(
+                        copying.transferByContent(service, source, names, options.apply(RunHistory.VERIFIED), call));
+    }
 
-private Copying.Totals pass(List<String> options) throws HostException {
-List<String> all = new ArrayList<>(options);
-all.addAll(List.of("--from0", "--exclude-from=" + scratch("excluded").file(), "--log-file=" + scratch("log").file(), "--log-file-format=%i %n"));
-return copying.transfer(service, source, all, call); }
+    private Copying.Totals pass(List<String> options) throws HostException {
+        List<String> all = new ArrayList<>(options);
+        all.addAll(List.of(
+                "--from0",
+                "--exclude-from=" + scratch("excluded").file(),
+                "--log-file=" + scratch("log").file(),
+                "--log-file-format=%i %n"));
+        return copying.transfer(service, source, all, call);
+    }
 
-/** Writes the names of the files that rsync has not sent, and that differ from an earlier listing. */
-private void listSkipped(Listing files, List<Listing> earlier, Listing names) throws IOException, HostException {
-Listing changed = scratch("changed");
-try (Writer out = changed.writer()) {
-for (Listing each : earlier) {
-try (Listing.Cursor known = each.cursor()) {
-files.forEach(entry -> {
-if (entry.metadata().isFile() && known.entry(entry.path()).filter(entry::isUnchangedSince).isEmpty()) { out.write(entry.path() + "\t\n"); }
-}); } } }
-changed.sort(exec, call);
-try (Listing.Cursor suspected = changed.cursor(); Listing.Cursor sent = sent().cursor(); Writer out = names.writer()) {
-files.forEach(entry -> {
-if (!suspected.lines(entry.path()).isEmpty() && sent.lines(entry.path()).isEmpty()) { out.write("/" + Entry.unescape(entry.path()) + "\0"); }
-}); } }
+    /** Writes the names of the files that rsync has not sent, and that differ from an earlier listing. */
+    private void listSkipped(Listing files, List<Listing> earlier, Listing names) throws IOException, HostException {
+        Listing changed = scratch("changed");
+        try (Writer out = changed.writer()) {
+            for (Listing each : earlier) {
+                try (Listing.Cursor known = each.cursor()) {
+                    files.forEach(entry -> {
+                        if (entry.metadata().isFile()
+                                && known.entry(entry.path())
+                                        .filter(entry::isUnchangedSince)
+                                        .isEmpty()) {
+                            out.write(entry.path() + "\t\n");
+                        }
+                    });
+                }
+            }
+        }
+        changed.sort(exec, call);
+        try (Listing.Cursor suspected = changed.cursor();
+                Listing.Cursor sent = sent().cursor();
+                Writer out = names.writer()) {
+            files.forEach(entry -> {
+                if (!suspected.lines(entry.path()).isEmpty()
+                        && sent.lines(entry.path()).isEmpty()) {
+                    out.write("/" + Entry.unescape(entry.path()) + "\0");
+                }
+            });
+        }
+    }
 
-private Listing sent() throws IOException, HostException {
-Listing sent = scratch("sent");
-try (BufferedReader log = scratch("log").reader(); Writer out = sent.writer()) {
-for (String line = log.readLine(); line != null; line = log.readLine()) {
-Matcher file = SENT.matcher(line);
-if (file.matches()) { out.write(Entry.escape(Rsync.unescapeBytes(file.group(1))) + "\t\n"); } } }
-sent.sort(exec, call);
-return sent; }
+    private Listing sent() throws IOException, HostException {
+        Listing sent = scratch("sent");
+        try (BufferedReader log = scratch("log").reader();
+                Writer out = sent.writer()) {
+            for (String line = log.readLine(); line != null; line = log.readLine()) {
+                Matcher file = SENT.matcher(line);
+                if (file.matches()) {
+                    out.write(Entry.escape(Rsync.unescapeBytes(file.group(1))) + "\t\n");
+                }
+            }
+        }
+        sent.sort(exec, call);
+        return sent;
+    }
 
-/** Corrects the listing of a source that is not a snapshot, after the transfer. */
-void noteChanges(Listing files) throws IOException, HostException {
-Listing settled = scratch("settled.gz");
-long changed = scan.dropChangedSums(files, settled);
-Files.move(settled.file(), files.file(), StandardCopyOption.REPLACE_EXISTING);
-if (changed > 0) { remarks.add(changed + " files changed while they were copied"); } }
+    /** Corrects the listing of a source that is not a snapshot, after the transfer. */
+    void noteChanges(Listing files) throws IOException, HostException {
+        Listing settled = scratch("settled.gz");
+        long changed = scan.dropChangedSums(files, settled);
+        Files.move(settled.file(), files.file(), StandardCopyOption.REPLACE_EXISTING);
+        if (changed > 0) {
+            remarks.add(changed + " files changed while they were copied");
+        }
+    }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -27,6 +28,8 @@ import sfo.protocol.model.Share;
 
 /** Reports how a move or a failover would affect the clients of a group's running SMB and NFS servers. */
 public final class ServerFindings {
+    private static final Duration RELOAD = Duration.ofSeconds(10);
+
     private final GroupServers servers;
 
     public ServerFindings(GroupServers servers) {
@@ -63,6 +66,23 @@ public final class ServerFindings {
                     open + (open == 1 ? " SMB file is" : " SMB files are") + " open in group " + group.name()
                             + ". Clients must reopen their files after a move, and lose their locks.",
                     "ask the users to save and close their files first"));
+        }
+        return found;
+    }
+
+    /** The generated files that have changed since their server loaded them, except during a reload. */
+    public List<Reason> edits(String group) {
+        List<Reason> found = new ArrayList<>();
+        for (Path file : List.of(
+                servers.server(group, "smb").file("smb.conf"),
+                servers.server(group, "nfs").file("ganesha.conf"))) {
+            long edited = file.toFile().lastModified();
+            long loaded = Path.of(file + ".loaded").toFile().lastModified();
+            if (loaded > 0 && edited > loaded && System.currentTimeMillis() - edited > RELOAD.toMillis()) {
+                found.add(ReasonCode.CONFIG_EDITED.warns(
+                        file + " was edited by hand, and the next change or move discards that",
+                        "make the change with: sfo share set --help"));
+            }
         }
         return found;
     }

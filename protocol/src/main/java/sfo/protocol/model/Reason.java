@@ -3,6 +3,7 @@ package sfo.protocol.model;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * A problem that would block a failover, could lose data, or needs an operator's attention.
@@ -20,7 +21,12 @@ public record Reason(
         String mend,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) String resource,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) Optional<Integer> seconds) {
+    private static final Pattern FRACTION_OF_SECOND = Pattern.compile("(?<=T\\d\\d:\\d\\d:\\d\\d)\\.\\d+Z");
+
     public Reason {
+        text = text != null && text.indexOf('Z') >= 0
+                ? FRACTION_OF_SECOND.matcher(text).replaceAll("Z")
+                : text;
         resource = Objects.requireNonNullElse(resource, "");
         seconds = Objects.requireNonNullElse(seconds, Optional.empty());
     }

@@ -41,13 +41,20 @@ public record SnapshotName(String label, String kind, Instant takenAt) {
     }
 
     /** A time as it appears in the names of snapshots and of a copy's states. */
-public static String stamp(Instant time) { return STAMP.format(time); }
+    public static String stamp(Instant time) {
+        return STAMP.format(time);
+    }
 
-/** The reverse of {@link #stamp}; empty if the text has another form. */
-public static Optional<Instant> time(String stamp) {
-try { return Optional.of(STAMP.parse(stamp, Instant::from)); } catch (DateTimeParseException notATime) { return Optional.empty(); } }
+    /** The reverse of {@link #stamp}; empty if the text has another form. */
+    public static Optional<Instant> time(String stamp) {
+        try {
+            return Optional.of(STAMP.parse(stamp, Instant::from));
+        } catch (DateTimeParseException notATime) {
+            return Optional.empty();
+        }
+    }
 
-/** Whether an operator's command took the snapshot. */
+    /** Whether an operator's command took the snapshot. */
     public static boolean isRequested(String id) {
         return parse(id).filter(name -> !name.kind.isEmpty()).isPresent();
     }

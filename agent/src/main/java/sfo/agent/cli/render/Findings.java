@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
 
 /** Renders reasons and their remedies, either as part of a report or as the evidence of an error. */
 final class Findings {
@@ -45,7 +47,12 @@ final class Findings {
             String prefix = text.length() == 0 ? "error: " : line.startsWith(HINT) || line.startsWith(" ") ? "" : "  ";
             text.append(prefix).append(line).append('\n');
         }
-        List<Reason> reasons = answer.reasons();
+        // For an unknown or a taken name, the summary has already said everything.
+        List<Reason> reasons = answer.reasons().stream()
+                .filter(reason -> answer.exit() != ExitCode.USAGE
+                        || !ReasonCode.anyOf(ReasonCode.NOT_FOUND, ReasonCode.ALREADY_EXISTS)
+                                .test(reason))
+                .toList();
         for (int i = 0; i < reasons.size(); i++) {
             Reason reason = reasons.get(i);
             // Consecutive reasons with the same remedy share one hint.

@@ -34,8 +34,9 @@ public record StatusPage(
 
     public String text(int width) {
         String members = status.members().stream()
-                .map(m -> m.appliance() + " " + m.state() + (m.witness() ? " (witness)" : "")
-                        + (inMaintenance(m.appliance()) ? " (maintenance)" : ""))
+                .map(m -> m.appliance() + " "
+                        + (m.state().equals("up") && isSilent(m.appliance()) ? "not responding" : m.state())
+                        + (m.witness() ? " (witness)" : "") + (inMaintenance(m.appliance()) ? " (maintenance)" : ""))
                 .collect(Collectors.joining(", "));
         StringBuilder text = new StringBuilder(new Table("")
                 .row("Appliance", status.appliance() + " (version " + status.version() + ")")
@@ -49,6 +50,14 @@ public record StatusPage(
             text.append('\n').append(Tables.members(status.members(), true, now, width));
         }
         return text.toString();
+    }
+
+    /** A group's heartbeats notice a silence before the cluster's membership does. */
+    private boolean isSilent(String appliance) {
+        return status.groups().stream()
+                .flatMap(group -> group.reasons().stream())
+                .anyMatch(reason -> ReasonCode.MEMBER_SILENT.isOf(reason)
+                        && reason.text().startsWith("appliance " + appliance + " "));
     }
 
     private boolean inMaintenance(String appliance) {

@@ -1,7 +1,5 @@
 package sfo.agent.rules.definition;
 
-import sfo.protocol.model.Expiry;
-import java.util.Set;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -9,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -18,6 +17,7 @@ import sfo.protocol.model.AutoService;
 import sfo.protocol.model.AutoService.Retention;
 import sfo.protocol.model.AutoService.Selection;
 import sfo.protocol.model.Destination;
+import sfo.protocol.model.Expiry;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
@@ -124,7 +124,9 @@ public final class AutoRules {
      */
     public static String snapshot(AutoService service, List<String> names, Instant at) {
         Instant last = names.stream()
-                .flatMap(name -> service.took(name).stream()).filter(time -> !Expiry.isAhead(time, at)).max(Comparator.naturalOrder())
+                .flatMap(name -> service.took(name).stream())
+                .filter(time -> !Expiry.isAhead(time, at))
+                .max(Comparator.naturalOrder())
                 .orElse(Instant.MIN);
         return service.snapshotAt(last.isBefore(at) ? at : last.plusMillis(1));
     }
@@ -136,17 +138,18 @@ public final class AutoRules {
      */
     public static List<String> expired(AutoService service, List<String> names, Instant now) {
         Map<Instant, String> own = new TreeMap<>(Comparator.reverseOrder());
-        names.forEach(name -> service.took(name).filter(at -> !Expiry.isAhead(at, now)).ifPresent(at -> own.put(at, name)));
+        names.forEach(name ->
+                service.took(name).filter(at -> !Expiry.isAhead(at, now)).ifPresent(at -> own.put(at, name)));
         int count = service.retention().equals(Retention.NONE)
                 ? 1
                 : service.retention().count();
         int days = service.retention().days();
-        Set<Instant> aged = Expiry.olderThan(Duration.ofDays(days), own.keySet(), now); List<String> gone = new ArrayList<>();
+        Set<Instant> aged = Expiry.olderThan(Duration.ofDays(days), own.keySet(), now);
+        List<String> gone = new ArrayList<>();
         int younger = 0;
         for (Map.Entry<Instant, String> snapshot : own.entrySet()) {
             boolean beyond = count > 0 && younger >= count;
-            boolean old =
-                    days > 0 && aged.contains(snapshot.getKey());
+            boolean old = days > 0 && aged.contains(snapshot.getKey());
             if (younger > 0 && (beyond || old)) {
                 gone.add(snapshot.getValue());
             }
@@ -185,15 +188,18 @@ public final class AutoRules {
     }
 
     /**
- * The time at which a tiering run measures the age of files. It is at most two scheduled runs after the previous
- * reading of the clock, so that one wrong reading does not empty the volume.
- */
-public static Instant tieringTime(AutoService service, Optional<Instant> previousRun, Instant now) {
-return Timetable.next(service.schedule(), service.zone(), previousRun.orElse(service.since()))
-.flatMap(due -> Timetable.next(service.schedule(), service.zone(), due)).filter(now::isAfter).orElse(now); }
+     * The time at which a tiering run measures the age of files. It is at most two scheduled runs after the previous
+     * reading of the clock, so that one wrong reading does not empty the volume.
+     */
+    public static Instant tieringTime(AutoService service, Optional<Instant> previousRun, Instant now) {
+        return Timetable.next(service.schedule(), service.zone(), previousRun.orElse(service.since()))
+                .flatMap(due -> Timetable.next(service.schedule(), service.zone(), due))
+                .filter(now::isAfter)
+                .orElse(now);
+    }
 
-/**
- * Whether a file is selected for tiering.
+    /**
+     * Whether a file is selected for tiering.
      *
      * @param path relative to the service's directory
      */

@@ -63,6 +63,22 @@ public final class AccountRules {
         return by;
     }
 
+    /**
+     * Reports the accounts of these shares that this appliance lacks. Samba serves no share whose forced account is missing.
+     * In a domain, only Samba can resolve the names.
+     */
+    public static List<Reason> missing(GroupDefinition group, String self, Map<String, Long> known) {
+        return by(group).entrySet().stream()
+                .filter(account -> group.domain().isEmpty() && !known.containsKey(account.getKey()))
+                .map(account -> ReasonCode.ACCOUNT_MISSING
+                        .warns(
+                                account.getKey() + ", which share " + String.join(", ", account.getValue())
+                                        + " names, does not exist on " + self,
+                                "correct the name, or create the account; see: sfo user add --help")
+                        .withWeight(isForced(group, account.getKey()) ? Reason.Weight.BLOCKS : Reason.Weight.WARNS))
+                .toList();
+    }
+
     private static boolean isForced(GroupDefinition group, String account) {
         String[] kindAndName = account.split(" ", 2);
         return group.shares().stream()

@@ -1,7 +1,5 @@
 package sfo.agent.rules.definition;
 
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +8,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -149,27 +149,39 @@ class AutoRulesTest {
     }
 
     @Test
-void expiresSnapshotsByAgeButKeepsTheNewest() {
-AutoService service = snap("s", 0, 3);
-List<String> daily = IntStream.rangeClosed(1, 5).mapToObj(days -> service.snapshotAt(NOON.minus(Duration.ofDays(days)))).toList();
-assertThat(AutoRules.expired(service, daily, NOON)).isEqualTo(daily.subList(3, 5));
-List<String> weekly = IntStream.of(7, 14).mapToObj(days -> service.snapshotAt(NOON.minus(Duration.ofDays(days)))).toList();
-assertThat(AutoRules.expired(service, weekly, NOON)).containsExactly(weekly.get(1));
-assertThat(AutoRules.expired(snap("s", 1, 30), daily, NOON)).isEqualTo(daily.subList(1, 5)); }
+    void expiresSnapshotsByAgeButKeepsTheNewest() {
+        AutoService service = snap("s", 0, 3);
+        List<String> daily = IntStream.rangeClosed(1, 5)
+                .mapToObj(days -> service.snapshotAt(NOON.minus(Duration.ofDays(days))))
+                .toList();
+        assertThat(AutoRules.expired(service, daily, NOON)).isEqualTo(daily.subList(3, 5));
+        List<String> weekly = IntStream.of(7, 14)
+                .mapToObj(days -> service.snapshotAt(NOON.minus(Duration.ofDays(days))))
+                .toList();
+        assertThat(AutoRules.expired(service, weekly, NOON)).containsExactly(weekly.get(1));
+        assertThat(AutoRules.expired(snap("s", 1, 30), daily, NOON)).isEqualTo(daily.subList(1, 5));
+    }
 
-@Test void aClockThatWasAYearAheadCostsNoSnapshotAndMisdatesOnlyOne() {
-AutoService service = snap("s", 0, 30);
-Instant nextYear = NOON.plus(Duration.ofDays(365));
-List<String> names = Stream.of(NOON.minusSeconds(7200), NOON.minusSeconds(3600), nextYear).map(service::snapshotAt).toList();
-assertThat(AutoRules.expired(service, names, nextYear)).isEmpty();
-assertThat(AutoRules.snapshot(service, names, NOON)).isEqualTo(service.snapshotAt(NOON));
-assertThat(AutoRules.expired(snap("s", 1, 0), names, NOON)).containsExactly(names.get(0)); }
+    @Test
+    void aClockThatWasAYearAheadCostsNoSnapshotAndMisdatesOnlyOne() {
+        AutoService service = snap("s", 0, 30);
+        Instant nextYear = NOON.plus(Duration.ofDays(365));
+        List<String> names = Stream.of(NOON.minusSeconds(7200), NOON.minusSeconds(3600), nextYear)
+                .map(service::snapshotAt)
+                .toList();
+        assertThat(AutoRules.expired(service, names, nextYear)).isEmpty();
+        assertThat(AutoRules.snapshot(service, names, NOON)).isEqualTo(service.snapshotAt(NOON));
+        assertThat(AutoRules.expired(snap("s", 1, 0), names, NOON)).containsExactly(names.get(0));
+    }
 
-@Test void tieringDoesNotFollowAJumpOfTheClock() {
-AutoService daily = Sample.scrub("s", "tank", "@daily", NOON);
-Instant tomorrow = NOON.plus(Duration.ofDays(1));
-assertThat(AutoRules.tieringTime(daily, Optional.of(NOON), tomorrow)).isEqualTo(tomorrow);
-assertThat(AutoRules.tieringTime(daily, Optional.empty(), NOON.plus(Duration.ofDays(365)))).isBefore(NOON.plus(Duration.ofDays(3))); }
+    @Test
+    void tieringDoesNotFollowAJumpOfTheClock() {
+        AutoService daily = Sample.scrub("s", "tank", "@daily", NOON);
+        Instant tomorrow = NOON.plus(Duration.ofDays(1));
+        assertThat(AutoRules.tieringTime(daily, Optional.of(NOON), tomorrow)).isEqualTo(tomorrow);
+        assertThat(AutoRules.tieringTime(daily, Optional.empty(), NOON.plus(Duration.ofDays(365))))
+                .isBefore(NOON.plus(Duration.ofDays(3)));
+    }
 
     @Test
     void neverExpiresForeignSnapshots() {

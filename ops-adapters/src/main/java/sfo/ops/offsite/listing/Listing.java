@@ -1,73 +1,108 @@
 package sfo.ops.offsite.listing;
 
-import java.io.OutputStreamWriter;
-import java.util.ArrayList;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
-import sfo.ops.api.Call;
-import sfo.ops.exec.Exec;
-import java.nio.file.Files;
-import java.util.zip.GZIPInputStream;
-import java.util.zip.GZIPOutputStream;
-import sfo.ops.api.HostException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
 import java.io.OutputStream;
-import java.nio.file.Path;
-import java.nio.charset.StandardCharsets;
+import java.io.OutputStreamWriter;
 import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+
 /** A file of lines that begin with an escaped path and a tab. It is compressed if its name ends with {@code .gz}. */
 public record Listing(Path file) {
-/** The work on one entry. */
-@FunctionalInterface public interface Visitor { void visit(Entry entry) throws IOException, HostException; }
+    /** The work on one entry. */
+    @FunctionalInterface
+    public interface Visitor {
+        void visit(Entry entry) throws IOException, HostException;
+    }
 
-private boolean isCompressed() { return file.toString().endsWith(".gz"); }
+    private boolean isCompressed() {
+        return file.toString().endsWith(".gz");
+    }
 
-/** In what is written and read, each character represents one byte. */
-public Writer writer() throws IOException {
-OutputStream out = Files.newOutputStream(file);
-return new BufferedWriter(new OutputStreamWriter(isCompressed() ? new GZIPOutputStream(out) : out, StandardCharsets.ISO_8859_1)); }
+    /** In what is written and read, each character represents one byte. */
+    public Writer writer() throws IOException {
+        OutputStream out = Files.newOutputStream(file);
+        return new BufferedWriter(
+                new OutputStreamWriter(isCompressed() ? new GZIPOutputStream(out) : out, StandardCharsets.ISO_8859_1));
+    }
 
-public BufferedReader reader() throws IOException {
-InputStream in = Files.newInputStream(file);
-try { return new BufferedReader(new InputStreamReader(isCompressed() ? new GZIPInputStream(in) : in, StandardCharsets.ISO_8859_1)); }
-catch (IOException e) { in.close(); throw e; } }
+    public BufferedReader reader() throws IOException {
+        InputStream in = Files.newInputStream(file);
+        try {
+            return new BufferedReader(
+                    new InputStreamReader(isCompressed() ? new GZIPInputStream(in) : in, StandardCharsets.ISO_8859_1));
+        } catch (IOException e) {
+            in.close();
+            throw e;
+        }
+    }
 
-/** Sorts an uncompressed file by path, which puts each directory before its content. */
-public void sort(Exec exec, Call call) throws HostException {
-exec.need(call, "sort", "-T", String.valueOf(file.getParent()), "-o", file.toString(), file.toString()); }
+    /** Sorts an uncompressed file by path, which puts each directory before its content. */
+    public void sort(Exec exec, Call call) throws HostException {
+        exec.need(call, "sort", "-T", String.valueOf(file.getParent()), "-o", file.toString(), file.toString());
+    }
 
-public void forEach(Visitor visitor) throws IOException, HostException {
-try (BufferedReader lines = reader()) {
-for (String line = lines.readLine(); line != null; line = lines.readLine()) { visitor.visit(parse(line)); } } }
+    public void forEach(Visitor visitor) throws IOException, HostException {
+        try (BufferedReader lines = reader()) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                visitor.visit(parse(line));
+            }
+        }
+    }
 
-private Entry parse(String line) throws IOException {
-try { return Entry.parse(line); } catch (IllegalArgumentException e) { throw new IOException(file + " is damaged: " + e.getMessage(), e); } }
+    private Entry parse(String line) throws IOException {
+        try {
+            return Entry.parse(line);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(file + " is damaged: " + e.getMessage(), e);
+        }
+    }
 
-public Cursor cursor() throws IOException { return new Cursor(); }
+    public Cursor cursor() throws IOException {
+        return new Cursor();
+    }
 
-/** Looks paths up in a sorted file. They must be asked for in ascending order, each at most once. */
-public final class Cursor implements AutoCloseable {
-private final BufferedReader lines = reader();
-private @Nullable String line = lines.readLine();
+    /** Looks paths up in a sorted file. They must be asked for in ascending order, each at most once. */
+    public final class Cursor implements AutoCloseable {
+        private final BufferedReader lines = reader();
+        private @Nullable String line = lines.readLine();
 
-private Cursor() throws IOException {}
+        private Cursor() throws IOException {}
 
-public List<String> lines(String path) throws IOException {
-String start = path + "\t";
-List<String> found = new ArrayList<>();
-while (line != null && (line.startsWith(start) || line.compareTo(start) < 0)) {
-if (line.startsWith(start)) { found.add(line); }
-line = lines.readLine(); }
-return found; }
+        public List<String> lines(String path) throws IOException {
+            String start = path + "\t";
+            List<String> found = new ArrayList<>();
+            while (line != null && (line.startsWith(start) || line.compareTo(start) < 0)) {
+                if (line.startsWith(start)) {
+                    found.add(line);
+                }
+                line = lines.readLine();
+            }
+            return found;
+        }
 
-public Optional<Entry> entry(String path) throws IOException {
-List<String> found = lines(path);
-return found.isEmpty() ? Optional.empty() : Optional.of(parse(found.get(0))); }
+        public Optional<Entry> entry(String path) throws IOException {
+            List<String> found = lines(path);
+            return found.isEmpty() ? Optional.empty() : Optional.of(parse(found.get(0)));
+        }
 
-@Override public void close() throws IOException { lines.close(); } }
+        @Override
+        public void close() throws IOException {
+            lines.close();
+        }
+    }
 }

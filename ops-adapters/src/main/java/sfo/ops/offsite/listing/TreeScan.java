@@ -1,164 +1,236 @@
 package sfo.ops.offsite.listing;
 
 import java.io.BufferedReader;
-import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
-import sfo.ops.api.Call;
-import sfo.ops.snapshot.files.Cancellation;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
-import java.time.Duration;
-import sfo.ops.exec.Exec;
 import java.nio.file.Files;
-import java.util.HexFormat;
-import sfo.ops.api.HostException;
-import java.io.IOException;
-import sfo.ops.snapshot.files.Inode;
-import java.io.InputStream;
-import java.time.Instant;
 import java.nio.file.LinkOption;
-import java.util.List;
-import java.security.MessageDigest;
-import sfo.ops.snapshot.files.Metadata;
-import java.security.NoSuchAlgorithmException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
-import java.util.Optional;
 import java.nio.file.Path;
-import java.util.function.Predicate;
+import java.nio.file.StandardCopyOption;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import java.nio.charset.StandardCharsets;
+import java.util.function.Predicate;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Exec;
+import sfo.ops.snapshot.files.Cancellation;
+import sfo.ops.snapshot.files.Inode;
+import sfo.ops.snapshot.files.Metadata;
 import sfo.ops.snapshot.files.Tree;
-import java.io.Writer;
+
 /** Makes the {@link Listing} of a directory tree. */
 public final class TreeScan {
-/** The longest path that is copied. Linux allows 4096 bytes, and the destination puts its own directories in front. */
-public static final int LONGEST_PATH = 3500;
+    /** The longest path that is copied. Linux allows 4096 bytes, and the destination puts its own directories in front. */
+    public static final int LONGEST_PATH = 3500;
 
-/** The size from which md5sum is faster than this process, including its start. */
-private static final long LARGE = 8L << 20;
+    /** The size from which md5sum is faster than this process, including its start. */
+    private static final long LARGE = 8L << 20;
 
-private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
-/** Covers file systems that store whole seconds. */
-private static final Duration CLOCK_TICK = Duration.ofSeconds(2);
+    /** Covers file systems that store whole seconds. */
+    private static final Duration CLOCK_TICK = Duration.ofSeconds(2);
 
-private final Exec exec;
-private final Tree tree;
-private final Cancellation cancellation;
-private final Call call;
-private final List<Object> devices = new ArrayList<>();
-private long checked = System.nanoTime();
+    private final Exec exec;
+    private final Tree tree;
+    private final Cancellation cancellation;
+    private final Call call;
+    private final List<Object> devices = new ArrayList<>();
+    private long checked = System.nanoTime();
 
-/**
- * What a scan leaves out, by escaped path.
- *
- * @param nested the mount points and subvolumes whose content is listed too
- */
-public record Limits(Predicate<String> excluded, Set<String> nested, boolean attributes) {}
+    /**
+     * What a scan leaves out, by escaped path.
+     *
+     * @param nested the mount points and subvolumes whose content is listed too
+     */
+    public record Limits(Predicate<String> excluded, Set<String> nested, boolean attributes) {}
 
-public TreeScan(Exec exec, Path root, Cancellation cancellation, Call call) throws IOException {
-this.exec = exec; this.tree = new Tree(root.toRealPath()); this.cancellation = cancellation; this.call = call; }
+    public TreeScan(Exec exec, Path root, Cancellation cancellation, Call call) throws IOException {
+        this.exec = exec;
+        this.tree = new Tree(root.toRealPath());
+        this.cancellation = cancellation;
+        this.call = call;
+    }
 
-/**
- * Lists the tree without checksums, and returns the escaped paths that were left out for their length.
- *
- * @param began a time before the tree's snapshot was taken
- */
-public List<String> list(Limits limits, Instant began, Listing into) throws IOException, HostException {
-List<String> tooLong = new ArrayList<>();
-// The tree is read level by level, from files, because it may be too deep for a stack and too wide for memory.
-Listing level = new Listing(Path.of(into.file() + ".level"));
-Listing next = new Listing(Path.of(into.file() + ".next"));
-try (Writer out = into.writer()) {
-out.write(entry(Tree.TOP, limits, began).line() + "\n");
-Files.writeString(next.file(), "\n");
-while (Files.size(next.file()) > 0) {
-Files.move(next.file(), level.file(), StandardCopyOption.REPLACE_EXISTING);
-try (BufferedReader directories = level.reader(); Writer below = next.writer()) {
-for (String line = directories.readLine(); line != null; line = directories.readLine()) {
-tooLong.addAll(listDirectory(Entry.inTree(line), limits, began, out, below)); } } } }
-into.sort(exec, call);
-return tooLong; }
+    /**
+     * Lists the tree without checksums, and returns the escaped paths that were left out for their length.
+     *
+     * @param began a time before the tree's snapshot was taken
+     */
+    public List<String> list(Limits limits, Instant began, Listing into) throws IOException, HostException {
+        List<String> tooLong = new ArrayList<>();
+        // The tree is read level by level, from files, because it may be too deep for a stack and too wide for memory.
+        Listing level = new Listing(Path.of(into.file() + ".level"));
+        Listing next = new Listing(Path.of(into.file() + ".next"));
+        try (Writer out = into.writer()) {
+            out.write(entry(Tree.TOP, limits, began).line() + "\n");
+            Files.writeString(next.file(), "\n");
+            while (Files.size(next.file()) > 0) {
+                Files.move(next.file(), level.file(), StandardCopyOption.REPLACE_EXISTING);
+                try (BufferedReader directories = level.reader();
+                        Writer below = next.writer()) {
+                    for (String line = directories.readLine(); line != null; line = directories.readLine()) {
+                        tooLong.addAll(listDirectory(Entry.inTree(line), limits, began, out, below));
+                    }
+                }
+            }
+        }
+        into.sort(exec, call);
+        return tooLong;
+    }
 
-private List<String> listDirectory(Path directory, Limits limits, Instant began, Writer out, Writer below) throws IOException, HostException {
-List<String> tooLong = new ArrayList<>();
-try (DirectoryStream<Path> files = Files.newDirectoryStream(tree.at(directory))) {
-Object device = device(directory);
-for (Path file : files) {
-checkCancellation();
-Path path = directory.resolve(file.getFileName());
-String name = escaped(path);
-if (Entry.unescape(name).length() > LONGEST_PATH) { tooLong.add(name); }
-else if (!limits.excluded().test(name) && write(path, limits, began, out) && (limits.nested().contains(name) || device(path).equals(device))) { below.write(name + "\n"); } }
-} catch (NoSuchFileException | NotDirectoryException removed) {
-// A client has removed the directory from a tree that is not a snapshot.
-} catch (DirectoryIteratorException e) { throw new IOException(e.getMessage(), e); }
-return tooLong; }
+    private List<String> listDirectory(Path directory, Limits limits, Instant began, Writer out, Writer below)
+            throws IOException, HostException {
+        List<String> tooLong = new ArrayList<>();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(tree.at(directory))) {
+            Object device = device(directory);
+            for (Path file : files) {
+                checkCancellation();
+                Path path = directory.resolve(file.getFileName());
+                String name = escaped(path);
+                if (Entry.unescape(name).length() > LONGEST_PATH) {
+                    tooLong.add(name);
+                } else if (!limits.excluded().test(name)
+                        && write(path, limits, began, out)
+                        && (limits.nested().contains(name) || device(path).equals(device))) {
+                    below.write(name + "\n");
+                }
+            }
+        } catch (NoSuchFileException | NotDirectoryException removed) {
+            // A client has removed the directory from a tree that is not a snapshot.
+        } catch (DirectoryIteratorException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        return tooLong;
+    }
 
-/** Returns whether the entry is a directory. */
-private boolean write(Path path, Limits limits, Instant began, Writer out) throws IOException {
-try {
-Entry entry = entry(path, limits, began);
-out.write(entry.line() + "\n");
-return entry.metadata().isDirectory();
-} catch (NoSuchFileException removed) { return false; } }
+    /** Returns whether the entry is a directory. */
+    private boolean write(Path path, Limits limits, Instant began, Writer out) throws IOException {
+        try {
+            Entry entry = entry(path, limits, began);
+            out.write(entry.line() + "\n");
+            return entry.metadata().isDirectory();
+        } catch (NoSuchFileException removed) {
+            return false;
+        }
+    }
 
-private Object device(Path path) throws IOException { return Files.getAttribute(tree.at(path), "unix:dev", LinkOption.NOFOLLOW_LINKS); }
+    private Object device(Path path) throws IOException {
+        return Files.getAttribute(tree.at(path), "unix:dev", LinkOption.NOFOLLOW_LINKS);
+    }
 
-private static String escaped(Path path) {
-byte[] bytes = Tree.terminated(path);
-return path.equals(Tree.TOP) ? "" : Entry.escape(new String(bytes, 1, bytes.length - 2, StandardCharsets.ISO_8859_1)); }
+    private static String escaped(Path path) {
+        byte[] bytes = Tree.terminated(path);
+        return path.equals(Tree.TOP)
+                ? ""
+                : Entry.escape(new String(bytes, 1, bytes.length - 2, StandardCharsets.ISO_8859_1));
+    }
 
-private Entry entry(Path path, Limits limits, Instant began) throws IOException {
-Inode inode = Inode.of(tree.at(path));
-Metadata metadata = Metadata.read(tree.at(path), limits.attributes());
-String link = "";
-if (inode.isLinked()) {
-Object device = device(path);
-if (!devices.contains(device)) { devices.add(device); }
-link = devices.indexOf(device) + "-" + inode.number(); }
-boolean recent = inode.changed().plus(CLOCK_TICK).isAfter(began);
-return new Entry(escaped(path), metadata, metadata.isFile() ? inode.size() : 0, link, (recent ? Entry.RECENT : "") + version(inode), ""); }
+    private Entry entry(Path path, Limits limits, Instant began) throws IOException {
+        Inode inode = Inode.of(tree.at(path));
+        Metadata metadata = Metadata.read(tree.at(path), limits.attributes());
+        String link = "";
+        if (inode.isLinked()) {
+            Object device = device(path);
+            if (!devices.contains(device)) {
+                devices.add(device);
+            }
+            link = devices.indexOf(device) + "-" + inode.number();
+        }
+        boolean recent = inode.changed().plus(CLOCK_TICK).isAfter(began);
+        return new Entry(
+                escaped(path),
+                metadata,
+                metadata.isFile() ? inode.size() : 0,
+                link,
+                (recent ? Entry.RECENT : "") + version(inode),
+                "");
+    }
 
-private static String version(Inode inode) { return inode.number() + ":" + inode.changed().getEpochSecond() + ":" + inode.changed().getNano(); }
+    private static String version(Inode inode) {
+        return inode.number() + ":" + inode.changed().getEpochSecond() + ":"
+                + inode.changed().getNano();
+    }
 
-/** Adds the checksums. Only the files that have changed since the earlier listing are read. */
-public void addSums(Listing files, Listing earlier, Listing into) throws IOException, HostException {
-try (Listing.Cursor known = earlier.cursor(); Writer out = into.writer()) {
-files.forEach(entry -> {
-checkCancellation();
-Optional<String> sum = entry.metadata().isFile() ? known.entry(entry.path()).filter(entry::isUnchangedSince).map(Entry::sum) : Optional.of("");
-out.write(entry.withSum(sum.isPresent() ? sum.get() : sum(entry, files.file().resolveSibling("name"))).line() + "\n");
-}); } }
+    /** Adds the checksums. Only the files that have changed since the earlier listing are read. */
+    public void addSums(Listing files, Listing earlier, Listing into) throws IOException, HostException {
+        try (Listing.Cursor known = earlier.cursor();
+                Writer out = into.writer()) {
+            files.forEach(entry -> {
+                checkCancellation();
+                Optional<String> sum = entry.metadata().isFile()
+                        ? known.entry(entry.path())
+                                .filter(entry::isUnchangedSince)
+                                .map(Entry::sum)
+                        : Optional.of("");
+                out.write(entry.withSum(
+                                        sum.isPresent()
+                                                ? sum.get()
+                                                : sum(entry, files.file().resolveSibling("name")))
+                                .line()
+                        + "\n");
+            });
+        }
+    }
 
-/** Returns an empty sum for a file that has gone. */
-private String sum(Entry entry, Path scratch) throws IOException, HostException {
-Path file = tree.at(Entry.inTree(entry.path()));
-if (entry.size() >= LARGE) {
-// The name goes through a file, because it need not be valid UTF-8.
-Files.write(scratch, Tree.terminated(file));
-Exec.Output output = exec.run(call, "xargs", "-0", "-a", scratch.toString(), "md5sum", "-z", "--");
-if (!output.ok() && Files.isRegularFile(file)) { throw new HostException("cannot read " + Entry.shown(entry.path()) + ": " + output.err().strip()); }
-return output.ok() ? output.out().substring(0, 32) : ""; }
-try (InputStream in = Metadata.openRegular(file).orElseThrow(() -> new NoSuchFileException(entry.path()))) {
-MessageDigest md5 = MessageDigest.getInstance("MD5");
-md5.update(in.readNBytes((int) entry.size()));
-return HexFormat.of().formatHex(md5.digest());
-} catch (NoSuchFileException removed) { return ""; } catch (NoSuchAlgorithmException e) { throw new IllegalStateException(e); } }
+    /** Returns an empty sum for a file that has gone. */
+    private String sum(Entry entry, Path scratch) throws IOException, HostException {
+        Path file = tree.at(Entry.inTree(entry.path()));
+        if (entry.size() >= LARGE) {
+            // The name goes through a file, because it need not be valid UTF-8.
+            Files.write(scratch, Tree.terminated(file));
+            Exec.Output output = exec.run(call, "xargs", "-0", "-a", scratch.toString(), "md5sum", "-z", "--");
+            if (!output.ok() && Files.isRegularFile(file)) {
+                throw new HostException("cannot read " + Entry.shown(entry.path()) + ": "
+                        + output.err().strip());
+            }
+            return output.ok() ? output.out().substring(0, 32) : "";
+        }
+        try (InputStream in = Metadata.openRegular(file).orElseThrow(() -> new NoSuchFileException(entry.path()))) {
+            MessageDigest md5 = MessageDigest.getInstance("MD5");
+            md5.update(in.readNBytes((int) entry.size()));
+            return HexFormat.of().formatHex(md5.digest());
+        } catch (NoSuchFileException removed) {
+            return "";
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
 
-/** Drops the checksums of the files that have changed since they were listed, and returns their number. */
-public long dropChangedSums(Listing files, Listing into) throws IOException, HostException {
-long[] changed = {0};
-try (Writer out = into.writer()) {
-files.forEach(entry -> {
-checkCancellation();
-boolean same = !entry.metadata().isFile() || entry.version().replace(Entry.RECENT, "").equals(version(tree.find(Entry.inTree(entry.path()))));
-changed[0] += same ? 0 : 1;
-out.write((same ? entry : entry.withSum("")).line() + "\n");
-}); }
-return changed[0]; }
+    /** Drops the checksums of the files that have changed since they were listed, and returns their number. */
+    public long dropChangedSums(Listing files, Listing into) throws IOException, HostException {
+        long[] changed = {0};
+        try (Writer out = into.writer()) {
+            files.forEach(entry -> {
+                checkCancellation();
+                boolean same = !entry.metadata().isFile()
+                        || entry.version()
+                                .replace(Entry.RECENT, "")
+                                .equals(version(tree.find(Entry.inTree(entry.path()))));
+                changed[0] += same ? 0 : 1;
+                out.write((same ? entry : entry.withSum("")).line() + "\n");
+            });
+        }
+        return changed[0];
+    }
 
-private void checkCancellation() throws HostException {
-if (System.nanoTime() - checked > CHECK_INTERVAL.toNanos()) { cancellation.check(); checked = System.nanoTime(); } }
+    private void checkCancellation() throws HostException {
+        if (System.nanoTime() - checked > CHECK_INTERVAL.toNanos()) {
+            cancellation.check();
+            checked = System.nanoTime();
+        }
+    }
 }

@@ -1,9 +1,8 @@
 package sfo.ops.offsite.restore;
 
-import sfo.ops.snapshot.files.Cancellation;
-import java.util.Collections;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -15,6 +14,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.offsite.RsyncCopy;
 import sfo.ops.offsite.ScratchDirectory;
 import sfo.ops.offsite.StateSecrets;
+import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.volume.fs.BtrfsVolume;
 import sfo.ops.volume.snapshot.SnapServices;
 import sfo.ops.volume.snapshot.SnapshotVolume;
@@ -36,23 +36,38 @@ record BtrfsSource(Exec exec, String location) implements CopySource {
     }
 
     @Override
-public List<Copy> find(Call call) throws HostException { return newestFirst(false, call); }
+    public List<Copy> find(Call call) throws HostException {
+        return newestFirst(false, call);
+    }
 
-@Override public List<Copy> states(Call call) throws HostException {
-List<Copy> states = newestFirst(true, call);
-Collections.reverse(states);
-return states; }
+    @Override
+    public List<Copy> states(Call call) throws HostException {
+        List<Copy> states = newestFirst(true, call);
+        Collections.reverse(states);
+        return states;
+    }
 
-private List<Copy> newestFirst(boolean all, Call call) throws HostException {
-Set<String> services = new HashSet<>(); List<Copy> copies = new ArrayList<>();
-for (String snapshot : CopySource.newestFirst(new BtrfsVolume(exec, Path.of(at().text())).sent(at(), call))) {
-String service = snapshot.substring(0, snapshot.length() - SnapServices.time(snapshot).length() - 1);
-if (services.add(service) || all) { files(snapshot).manifest(RsyncCopy.streamManifest(service), call).ifPresent(manifest -> copies.add(new Copy(location, snapshot, manifest))); } }
-return copies; }
+    private List<Copy> newestFirst(boolean all, Call call) throws HostException {
+        Set<String> services = new HashSet<>();
+        List<Copy> copies = new ArrayList<>();
+        for (String snapshot : CopySource.newestFirst(new BtrfsVolume(exec, Path.of(at().text())).sent(at(), call))) {
+            String service = snapshot.substring(
+                    0, snapshot.length() - SnapServices.time(snapshot).length() - 1);
+            if (services.add(service) || all) {
+                files(snapshot)
+                        .manifest(RsyncCopy.streamManifest(service), call)
+                        .ifPresent(manifest -> copies.add(new Copy(location, snapshot, manifest)));
+            }
+        }
+        return copies;
+    }
 
-@Override public void fetch(Copy copy, String path, Path into, boolean acceptLoss, Cancellation cancellation, Call call) throws HostException {
-requireWhole(acceptLoss ? List.of() : check(copy, call).defects());
-files(copy.snapshot()).download(into, RsyncCopy.onlyBelow(path), call); }
+    @Override
+    public void fetch(Copy copy, String path, Path into, boolean acceptLoss, Cancellation cancellation, Call call)
+            throws HostException {
+        requireWhole(acceptLoss ? List.of() : check(copy, call).defects());
+        files(copy.snapshot()).download(into, RsyncCopy.onlyBelow(path), call);
+    }
 
     /**
      * Checks only that the snapshot is still read-only. A received snapshot is always complete, and btrfs verifies its

@@ -62,9 +62,13 @@ public final class RunningRestores {
     }
 
     /** Ends the work of a restore that is being stopped, between its commands. */
-void requireNotStopping(String group) throws HostException { if (stopping.contains(group)) { throw new HostException("group " + group + " is being stopped"); } }
+    void requireNotStopping(String group) throws HostException {
+        if (stopping.contains(group)) {
+            throw new HostException("group " + group + " is being stopped");
+        }
+    }
 
-/** Stops the group's restore, and runs {@code work} while no new restore can start. */
+    /** Stops the group's restore, and runs {@code work} while no new restore can start. */
     void without(String group, Call call, Work work) throws HostException {
         synchronized (lock(group)) {
             stopping.add(group);

@@ -1,6 +1,5 @@
 package sfo.ops.offsite.restore;
 
-import sfo.ops.offsite.Rsync;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -9,6 +8,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies.Check;
 import sfo.ops.exec.Exec;
+import sfo.ops.offsite.Rsync;
 import sfo.ops.offsite.RsyncCopy;
 import sfo.ops.server.RunFiles;
 import sfo.protocol.model.CopyManifest;
@@ -18,20 +18,30 @@ record UnlistedCopy(RsyncCopy files) {
     private static final String INTERRUPTED =
             "its last sync is still running or was interrupted, so files may be missing or from different times";
 
-
-
-
-
-    
     /** @param metadata the copy's verified metadata files */
-Check check(CopyManifest manifest, Path metadata, Call call) throws HostException {
-if (!manifest.complete()) { return new Check(List.of(INTERRUPTED), List.of()); }
-Check checked = checkFiles(manifest, metadata, call);
-if (RunFiles.read(metadata.resolve(RsyncCopy.BEGUN)).equals(manifest.takenAt().toString())) { return checked; }
-return checked.defects().isEmpty() ? new Check(List.of(), Stream.concat(Stream.of("a later sync did not finish, but has not replaced any file"), checked.remarks().stream()).toList())
-: new Check(Stream.concat(Stream.of(INTERRUPTED), checked.defects().stream()).toList(), checked.remarks()); }
+    Check check(CopyManifest manifest, Path metadata, Call call) throws HostException {
+        if (!manifest.complete()) {
+            return new Check(List.of(INTERRUPTED), List.of());
+        }
+        Check checked = checkFiles(manifest, metadata, call);
+        if (RunFiles.read(metadata.resolve(RsyncCopy.BEGUN))
+                .equals(manifest.takenAt().toString())) {
+            return checked;
+        }
+        return checked.defects().isEmpty()
+                ? new Check(
+                        List.of(),
+                        Stream.concat(
+                                        Stream.of("a later sync did not finish, but has not replaced any file"),
+                                        checked.remarks().stream())
+                                .toList())
+                : new Check(
+                        Stream.concat(Stream.of(INTERRUPTED), checked.defects().stream())
+                                .toList(),
+                        checked.remarks());
+    }
 
-private Check checkFiles(CopyManifest manifest, Path metadata, Call call) throws HostException {
+    private Check checkFiles(CopyManifest manifest, Path metadata, Call call) throws HostException {
         if (!manifest.checksums().containsKey(RsyncCopy.FILE_LIST)) {
             return new Check(List.of(), List.of("it has no list of its files, so they were not checked"));
         }
@@ -59,14 +69,13 @@ private Check checkFiles(CopyManifest manifest, Path metadata, Call call) throws
                                 .toList());
     }
 
-
-
     /** Describes the entries of {@code list} that {@code other} lacks: the first names, and the total. */
     private Optional<String> onlyIn(Path list, Path other, Call call) throws HostException {
-        Exec.Output output = files.exec().pipe(
-                call,
-                List.of("comm", "-23", list.toString(), other.toString()),
-                List.of("sed", "-n", "1," + StoredState.MOST_NAMED + "{s/\\t.*//;p};$="));
+        Exec.Output output = files.exec()
+                .pipe(
+                        call,
+                        List.of("comm", "-23", list.toString(), other.toString()),
+                        List.of("sed", "-n", "1," + StoredState.MOST_NAMED + "{s/\\t.*//;p};$="));
         if (!output.ok()) {
             throw new HostException(
                     "cannot compare the lists of files: " + output.err().strip());
@@ -77,6 +86,4 @@ private Check checkFiles(CopyManifest manifest, Path metadata, Call call) throws
                 ? Optional.empty()
                 : Optional.of(String.join(", ", lines.subList(0, last)) + " (" + lines.get(last) + " in all)");
     }
-
-
 }

@@ -1,14 +1,12 @@
 package sfo.ops.offsite.restore;
 
-import sfo.protocol.model.Target;
-import sfo.ops.snapshot.files.Cancellation;
-import java.util.TreeMap;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies.Check;
@@ -17,6 +15,7 @@ import sfo.ops.exec.Exec;
 import sfo.ops.offsite.RsyncCopy;
 import sfo.ops.offsite.StateSecrets;
 import sfo.ops.server.RunFiles;
+import sfo.ops.snapshot.files.Cancellation;
 import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.PoolVolume;
 import sfo.ops.volume.fs.Zfs;
@@ -26,6 +25,7 @@ import sfo.ops.volume.snapshot.SnapshotVolume;
 import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.Target;
 import sfo.protocol.model.Volume;
 
 /**
@@ -46,32 +46,53 @@ record ZfsSource(Exec exec, Zfs local, String location) implements CopySource {
         return CopySource.newestFirst(new PoolVolume(exec, there(), dataset(), Path.of("/")).names(call));
     }
 
-/** Finds the newest snapshot that has a manifest. A sync adds the manifest only after all datasets have arrived. */
-@Override
-public List<Copy> find(Call call) throws HostException { return newest(1, call); }
+    /** Finds the newest snapshot that has a manifest. A sync adds the manifest only after all datasets have arrived. */
+    @Override
+    public List<Copy> find(Call call) throws HostException {
+        return newest(1, call);
+    }
 
-@Override public List<Copy> states(Call call) throws HostException { return newest(Integer.MAX_VALUE, call); }
+    @Override
+    public List<Copy> states(Call call) throws HostException {
+        return newest(Integer.MAX_VALUE, call);
+    }
 
-private List<Copy> newest(int most, Call call) throws HostException {
-List<Copy> copies = new ArrayList<>();
-for (String snapshot : snapshots(call)) {
-if (copies.size() < most) {
-new ManifestProperties(there()::need, dataset() + "@" + snapshot).read(call).ifPresent(manifest -> copies.add(0, new Copy(location, snapshot, CopyManifest.parse(manifest)))); } }
-return copies; }
+    private List<Copy> newest(int most, Call call) throws HostException {
+        List<Copy> copies = new ArrayList<>();
+        for (String snapshot : snapshots(call)) {
+            if (copies.size() < most) {
+                new ManifestProperties(there()::need, dataset() + "@" + snapshot)
+                        .read(call)
+                        .ifPresent(
+                                manifest -> copies.add(0, new Copy(location, snapshot, CopyManifest.parse(manifest))));
+            }
+        }
+        return copies;
+    }
 
-/** Reads each dataset that has a part of the path through a temporary clone, so that only that part is transferred. */
-@Override public void fetch(Copy copy, String path, Path into, boolean acceptLoss, Cancellation cancellation, Call call) throws HostException {
-requireWhole(acceptLoss ? List.of() : check(copy, call).defects());
-ReadingClone.removeStale(there(), dataset(), call); Map<String, String> byDirectory = new TreeMap<>(Map.of("", dataset()));
-for (String child : children(copy, call)) {
-Optional.ofNullable(copy.manifest().datasets().get(child)).ifPresent(directory -> byDirectory.put(directory, dataset() + "/" + child)); }
-for (Map.Entry<String, String> part : byDirectory.entrySet()) {
-String directory = part.getKey();
-boolean above = directory.isEmpty() || path.startsWith(directory + "/");
-if (above || path.isEmpty() || (directory + "/").startsWith(path + "/")) {
-try (ReadingClone clone = new ReadingClone(there(), Destination.parse(location))) {
-String within = above ? path.substring(directory.isEmpty() ? 0 : directory.length() + 1) : "";
-new RsyncCopy(exec, clone.mount(part.getValue() + "@" + copy.snapshot(), call)).download(Target.directory(into, directory), RsyncCopy.onlyBelow(within), call); } } } }
+    /** Reads each dataset that has a part of the path through a temporary clone, so that only that part is transferred. */
+    @Override
+    public void fetch(Copy copy, String path, Path into, boolean acceptLoss, Cancellation cancellation, Call call)
+            throws HostException {
+        requireWhole(acceptLoss ? List.of() : check(copy, call).defects());
+        ReadingClone.removeStale(there(), dataset(), call);
+        Map<String, String> byDirectory = new TreeMap<>(Map.of("", dataset()));
+        for (String child : children(copy, call)) {
+            Optional.ofNullable(copy.manifest().datasets().get(child))
+                    .ifPresent(directory -> byDirectory.put(directory, dataset() + "/" + child));
+        }
+        for (Map.Entry<String, String> part : byDirectory.entrySet()) {
+            String directory = part.getKey();
+            boolean above = directory.isEmpty() || path.startsWith(directory + "/");
+            if (above || path.isEmpty() || (directory + "/").startsWith(path + "/")) {
+                try (ReadingClone clone = new ReadingClone(there(), Destination.parse(location))) {
+                    String within = above ? path.substring(directory.isEmpty() ? 0 : directory.length() + 1) : "";
+                    new RsyncCopy(exec, clone.mount(part.getValue() + "@" + copy.snapshot(), call))
+                            .download(Target.directory(into, directory), RsyncCopy.onlyBelow(within), call);
+                }
+            }
+        }
+    }
 
     /** The child datasets that have the snapshot, relative to the copy, parents first. */
     private List<String> children(Copy copy, Call call) throws HostException {
@@ -86,7 +107,10 @@ new RsyncCopy(exec, clone.mount(part.getValue() + "@" + copy.snapshot(), call)).
     public Check check(Copy copy, Call call) throws HostException {
         List<String> children = children(copy, call);
         List<String> remarks = new ArrayList<>();
-        List<Copy> complete = find(call); snapshots(call).stream().limit(1).filter(newest -> complete.contains(copy) && !newest.equals(copy.snapshot()))
+        List<Copy> complete = find(call);
+        snapshots(call).stream()
+                .limit(1)
+                .filter(newest -> complete.contains(copy) && !newest.equals(copy.snapshot()))
                 .forEach(newest -> remarks.add("the later snapshot " + newest + " is incomplete, and is not used"));
         children.stream()
                 .filter(child -> !copy.manifest().datasets().containsKey(child))

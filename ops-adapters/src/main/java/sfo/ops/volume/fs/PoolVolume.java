@@ -1,9 +1,9 @@
 package sfo.ops.volume.fs;
 
-import java.util.HashMap;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -141,39 +141,53 @@ public final class PoolVolume implements SnapshotVolume {
         return there.isThere(to.text(), call) ? of(to.text(), there.snapshots(to.text(), call)) : List.of();
     }
 
-/**
- * Sends the snapshot without dataset properties. A copy with the same mountpoint property would be mounted over the
- * volume at the next import.
- */
-@Override
-public void send(String name, Optional<String> since, Destination to, Call call) throws HostException {
-Zfs there = at(to);
-List<String> all = zfs.snapshots(root, call);
-Map<String, String> bases = since.isPresent() ? basesByDataset(all, to, call) : Map.of();
-for (String snapshot : all) {
-if (!snapshot.endsWith("@" + name)) { continue; }
-String dataset = snapshot.substring(0, snapshot.indexOf('@'));
-String into = to.text() + dataset.substring(root.length());
-Optional<String> from = Optional.ofNullable(bases.get(dataset)).map(base -> dataset + "@" + base);
-if (from.isEmpty() && !dataset.equals(root) && there.isThere(into, call)) {
-// The child was created again, or its base is gone. Keep its earlier copy, and start a new one.
-there.need(call, "zfs", "rename", into, into + "-until-" + name);
-bases = basesByDataset(all, to, call); }
-zfs.send(snapshot, from, there, into, call);
-if (dataset.equals(root) && from.isEmpty()) {
-// Make the copy read-only, because a change to it would make the next incremental receive fail.
-there.set("readonly", "on", into, call); } } }
+    /**
+     * Sends the snapshot without dataset properties. A copy with the same mountpoint property would be mounted over the
+     * volume at the next import.
+     */
+    @Override
+    public void send(String name, Optional<String> since, Destination to, Call call) throws HostException {
+        Zfs there = at(to);
+        List<String> all = zfs.snapshots(root, call);
+        Map<String, String> bases = since.isPresent() ? basesByDataset(all, to, call) : Map.of();
+        for (String snapshot : all) {
+            if (!snapshot.endsWith("@" + name)) {
+                continue;
+            }
+            String dataset = snapshot.substring(0, snapshot.indexOf('@'));
+            String into = to.text() + dataset.substring(root.length());
+            Optional<String> from = Optional.ofNullable(bases.get(dataset)).map(base -> dataset + "@" + base);
+            if (from.isEmpty() && !dataset.equals(root) && there.isThere(into, call)) {
+                // The child was created again, or its base is gone. Keep its earlier copy, and start a new one.
+                there.need(call, "zfs", "rename", into, into + "-until-" + name);
+                bases = basesByDataset(all, to, call);
+            }
+            zfs.send(snapshot, from, there, into, call);
+            if (dataset.equals(root) && from.isEmpty()) {
+                // Make the copy read-only, because a change to it would make the next incremental receive fail.
+                there.set("readonly", "on", into, call);
+            }
+        }
+    }
 
-@Override public List<String> bases(String since, Destination to, Call call) throws HostException {
-return basesByDataset(zfs.snapshots(root, call), to, call).values().stream().distinct().toList(); }
+    @Override
+    public List<String> bases(String since, Destination to, Call call) throws HostException {
+        return basesByDataset(zfs.snapshots(root, call), to, call).values().stream()
+                .distinct()
+                .toList();
+    }
 
-/** For each dataset, the last snapshot that reached the destination and is still here. */
-private Map<String, String> basesByDataset(List<String> here, Destination to, Call call) throws HostException {
-Map<String, String> bases = new HashMap<>();
-for (String received : at(to).snapshots(to.text(), call)) {
-String source = root + received.substring(to.text().length());
-if (here.contains(source)) { bases.put(source.substring(0, source.indexOf('@')), source.substring(source.indexOf('@') + 1)); } }
-return bases; }
+    /** For each dataset, the last snapshot that reached the destination and is still here. */
+    private Map<String, String> basesByDataset(List<String> here, Destination to, Call call) throws HostException {
+        Map<String, String> bases = new HashMap<>();
+        for (String received : at(to).snapshots(to.text(), call)) {
+            String source = root + received.substring(to.text().length());
+            if (here.contains(source)) {
+                bases.put(source.substring(0, source.indexOf('@')), source.substring(source.indexOf('@') + 1));
+            }
+        }
+        return bases;
+    }
 
     @Override
     public void describeSent(String name, CopyManifest manifest, Destination to, Call call) throws HostException {

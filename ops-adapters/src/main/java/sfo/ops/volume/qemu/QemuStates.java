@@ -58,7 +58,7 @@ final class QemuStates {
         }
         String detail = record.target()
                 .map(target -> (record.sync() == Sync.SOLO ? "last mirrored to " : "mirroring to ") + shown(target))
-                .orElse("never mirrored under this claim");
+                .orElse("the standby has not been connected since this appliance became active");
         if (!side.detail().isEmpty()) {
             detail = detail + "; " + side.detail();
         }

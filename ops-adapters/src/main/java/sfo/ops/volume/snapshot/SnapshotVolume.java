@@ -39,10 +39,12 @@ public interface SnapshotVolume extends Snapshots {
     void check(Destination to, Call call) throws HostException;
 
     /** The names of the complete snapshots at the destination, in the order of their arrival. */
-List<String> sent(Destination to, Call call) throws HostException;
+    List<String> sent(Destination to, Call call) throws HostException;
 
-/** The snapshots that the next incremental send needs, given one that both ends have. */
-default List<String> bases(String since, Destination to, Call call) throws HostException { return List.of(since); }
+    /** The snapshots that the next incremental send needs, given one that both ends have. */
+    default List<String> bases(String since, Destination to, Call call) throws HostException {
+        return List.of(since);
+    }
 
     /**
      * Sends a snapshot, and returns when the destination has all of it.

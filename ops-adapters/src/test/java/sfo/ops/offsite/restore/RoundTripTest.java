@@ -149,18 +149,16 @@ class RoundTripTest extends Sandbox {
                 .containsExactly("one", "one");
         assertThat(sh("find vault -name passdb.tdb")).isEmpty();
         assertThat(restores.states("g1", vault, call())).hasSize(3);
-sh("rm old/data/file; mkdir vault/copy/.sfo/deleted/1-mine");
-sync("old", service(to + vault).withCopyOptions(Optional.of(0), Optional.empty()));
-assertThat(sh("ls vault/copy/.sfo/deleted").strip()).isEqualTo("1-mine");
-assertThat(restores.states("g1", vault, call())).isEqualTo(find(vault));
+        sh("rm old/data/file; mkdir vault/copy/.sfo/deleted/1-mine");
+        sync("old", service(to + vault).withCopyOptions(Optional.of(0), Optional.empty()));
+        assertThat(sh("ls vault/copy/.sfo/deleted").strip()).isEqualTo("1-mine");
+        assertThat(restores.states("g1", vault, call())).isEqualTo(find(vault));
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "rm data/file", "truncate -s 1M luns/vm", "rm data/Büro", "rm .sfo/states/*/list.gz"
-})
-    void findsDamage(String damage) throws HostException { sh("echo one >old/data/Büro");
+    @ValueSource(strings = {"rm data/file", "truncate -s 1M luns/vm", "rm data/Büro", "rm .sfo/states/*/list.gz"})
+    void findsDamage(String damage) throws HostException {
+        sh("echo one >old/data/Büro");
         sync("old", service(vault));
         sh("cd vault/copy; " + damage);
         assertThat(defects()).singleElement().asString().contains(damage.replaceFirst(".*[ *]", ""));
@@ -172,9 +170,12 @@ assertThat(restores.states("g1", vault, call())).isEqualTo(find(vault));
         failing = "--stats";
         assertThatThrownBy(() -> sync("old", service(vault))).isInstanceOf(HostException.class);
         assertThat(defects()).isEmpty();
-        sh("echo second >old/data/file"); failing = "sha256sum"; assertThatThrownBy(() -> sync("old", service(vault))).isInstanceOf(HostException.class); failing = "nothing";
+        sh("echo second >old/data/file");
+        failing = "sha256sum";
+        assertThatThrownBy(() -> sync("old", service(vault))).isInstanceOf(HostException.class);
+        failing = "nothing";
         assertThat(defects()).isEmpty();
-assertThatThrownBy(() -> find(vault + "/data")).hasMessageEndingWith("--from " + vault);
+        assertThatThrownBy(() -> find(vault + "/data")).hasMessageEndingWith("--from " + vault);
         assertThatThrownBy(() -> restores.find("g2", vault, call())).hasMessageContaining("sfo restore g1");
         sh("sed -i s/true/false/ vault/copy/.sfo/copy/manifest.json");
         assertThatThrownBy(() -> find(vault)).hasMessageContaining("checksum");
@@ -187,7 +188,8 @@ assertThatThrownBy(() -> find(vault + "/data")).hasMessageEndingWith("--from " +
         sync("old", service(vault));
         sh("chown -hR 34:34 vault/copy");
         assertThat(sync("old", service("backup@vault:" + vault))).contains("owners");
-        restores.restore(group, TANK, find(vault), call()); assertThat(sh("stat -c %u new/data/file").strip()).isEqualTo("1234");
+        restores.restore(group, TANK, find(vault), call());
+        assertThat(sh("stat -c %u new/data/file").strip()).isEqualTo("1234");
     }
 
     @Test

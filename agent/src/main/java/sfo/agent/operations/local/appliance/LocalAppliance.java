@@ -1,5 +1,6 @@
 package sfo.agent.operations.local.appliance;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,6 +17,7 @@ import sfo.agent.operations.local.access.HealthChecks;
 import sfo.agent.operations.local.service.LocalServices;
 import sfo.agent.rules.drill.DrillRules;
 import sfo.agent.rules.group.GroupViews;
+import sfo.agent.rules.readiness.HostRules;
 import sfo.agent.runtime.AgentContext;
 import sfo.config.load.Settings;
 import sfo.protocol.control.Drill;
@@ -85,6 +87,11 @@ public final class LocalAppliance implements ApplianceOperations {
         List<Reason> faults = Stream.of(
                         standby ? DrillRules.findings(s.state().definition().orElseThrow(), drill) : List.<Reason>of(),
                         access.diskFault(),
+                        agent.credentials().expiries().entrySet().stream()
+                                .flatMap(file -> HostRules.certificate(
+                                        access.self(), file.getKey().toString(), file.getValue(), Instant.now())
+                                        .stream())
+                                .toList(),
                         probed.unusable(),
                         probed.foundations().stream().filter(degrades).toList(),
                         around.services().wrong().getOrDefault(name, List.of()))

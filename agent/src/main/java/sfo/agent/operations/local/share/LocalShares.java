@@ -16,6 +16,7 @@ import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.access.HostAction;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.member.core.Answers;
+import sfo.agent.rules.readiness.AccountRules;
 import sfo.agent.rules.readiness.ClientRules;
 import sfo.agent.rules.readiness.ExposureRules;
 import sfo.agent.rules.readiness.NfsHandleRules;
@@ -27,6 +28,7 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 
 /** Creates and changes shares. An unusable new share is rejected. A share that breaks later is left offline. */
@@ -113,10 +115,19 @@ public final class LocalShares implements ShareOperations {
                                     part.host().createShareDirectories(after, changed);
                                 }
                                 part.host().prepareShares(after, changed, mounted);
-                                return after;
+                                GroupDefinition altered = after.withShares(changed);
+                                return part.host().userAccounts().isEmpty()
+                                        ? List.<Reason>of()
+                                        : AccountRules.missing(
+                                                altered,
+                                                access.self(),
+                                                part.host()
+                                                        .accounts(
+                                                                AccountRules.named(List.of(altered)),
+                                                                Call.within(JOIN)));
                             })
-                            .handle((valid, e) -> e == null
-                                    ? access.change(group, change, done, by)
+                            .handle((missing, e) -> e == null
+                                    ? changeUnlessBlocked(group, change, missing, done, by)
                                     : completedFuture(
                                             Answer.of(ExitCode.ROLLED_BACK, "No changes were made: " + e.getMessage())))
                             .thenCompose(answer -> answer)
@@ -195,5 +206,12 @@ public final class LocalShares implements ShareOperations {
                 group,
                 by,
                 definition -> part.host().endNfsGrace(group, Call.within(Duration.ofSeconds(30))));
+    }
+
+    private CompletionStage<Answer> changeUnlessBlocked(
+            String group, UnaryOperator<GroupDefinition> change, List<Reason> findings, String done, Operator by) {
+        return findings.stream().anyMatch(reason -> reason.weight() == Reason.Weight.BLOCKS)
+                ? completedFuture(Answer.refused("Request refused. No changes were made.", findings))
+                : access.change(group, change, done, by).thenApply(answer -> answer.besides(findings));
     }
 }
