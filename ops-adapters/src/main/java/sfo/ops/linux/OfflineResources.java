@@ -96,7 +96,7 @@ final class OfflineResources {
     }
 
     /** The faults of the server's resources, by resource name. */
-    private static Map<String, String> faults(Resource server) throws HostException {
+    static Map<String, String> faults(Resource server) throws HostException {
         if (server instanceof Resource.SmbServer smb) {
             return faults(smb.shares(), List.of(), smb.mounts(), false);
         }
