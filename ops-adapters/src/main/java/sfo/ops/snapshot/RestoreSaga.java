@@ -167,7 +167,13 @@ record RestoreSaga(
 
     private void store(RestoreState state) throws IOException, HostException {
         cancellation.check();
-        catalog.log().write(state);
+        try {
+            catalog.log().write(state);
+        } catch (IOException full) {
+            // On btrfs and ZFS, the reserve that the log has just deleted is free only after a commit.
+            flush();
+            catalog.log().write(state);
+        }
         flush();
     }
 
