@@ -62,13 +62,14 @@ public record Entry(String path, Metadata metadata, long size, String link, Stri
     }
 
     public String line() {
+        Instant modified = metadata.modified();
         return Stream.of(
                         path,
                         Integer.toOctalString(metadata.mode()),
                         metadata.uid(),
                         metadata.gid(),
-                        metadata.modified().getEpochSecond(),
-                        metadata.modified().getNano(),
+                        modified.getEpochSecond(),
+                        modified.getNano(),
                         metadata.device(),
                         escape(metadata.target()),
                         metadata.attributes().entrySet().stream()

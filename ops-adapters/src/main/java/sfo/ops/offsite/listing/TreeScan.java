@@ -161,8 +161,8 @@ public final class TreeScan {
     }
 
     private static String version(Inode inode) {
-        return inode.number() + ":" + inode.changed().getEpochSecond() + ":"
-                + inode.changed().getNano();
+        Instant changed = inode.changed();
+        return inode.number() + ":" + changed.getEpochSecond() + ":" + changed.getNano();
     }
 
     /** Adds the checksums. Only the files that have changed since the earlier listing are read. */

@@ -67,8 +67,8 @@ lines=$1; shift
 exit 20
 """;
 
-    private volatile int commandsLeft = -1;
-    private volatile int lines;
+    private int commandsLeft = -1;
+    private int lines;
     private final Exec exec = new Exec(argv -> {
         if (!argv.get(0).equals("rsync") || commandsLeft-- != 0) {
             return argv;
