@@ -44,7 +44,7 @@ class RecommendedSetupIT extends Scenario {
         create(ClusterSpec.needing(Need.INSTALLED_SYSTEM)
                 .nodes("a", "b", "w")
                 .groupName("g1")
-                .disks(160));
+                .disks(288));
         InstalledCluster.bootAll(cluster);
         ChatService chat = new ChatService(cluster);
         KernelClient idle = KernelClient.boot(cluster, 2);

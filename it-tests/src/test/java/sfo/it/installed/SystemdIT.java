@@ -17,7 +17,7 @@ import sfo.testing.LongTest;
 @LongTest
 class SystemdIT extends ContainerScenario {
     private static final String PACKAGES =
-            "samba, samba-vfs-modules, tgt, nfs-ganesha-vfs, rpcbind, libnfs-utils, needrestart";
+            "samba, samba-vfs-modules, btrfs-progs, rsync, tgt, nfs-ganesha-vfs, rpcbind, libnfs-utils, needrestart";
     private static final String REPLACED = "CODE-REPLACED";
 
     /**

@@ -74,7 +74,7 @@ public final class ContainerNode extends Node {
                 .nodes(Stream.of("a", "b", Cluster.WITNESS)
                         .limit(versions.length)
                         .toArray(String[]::new))
-                .disks(128)
+                .disks(288)
                 .beforeStart(cluster -> cluster.nodes()
                         .replaceAll(node -> new ContainerNode(
                                 cluster.real(),

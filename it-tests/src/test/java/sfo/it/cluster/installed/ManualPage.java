@@ -118,7 +118,7 @@ public final class ManualPage {
         return (command.contains("TOKEN") ? command.replace("TOKEN", tokens.remove()) : command)
                 .replace("DISK-A", diskName(cluster.node("a")))
                 .replace("DISK-B", diskName(cluster.node("b")))
-                .replace("SIZE", "128M")
+                .replace("SIZE", "256M")
                 .replace("https://chat.", "http://chat.");
     }
 
