@@ -783,6 +783,7 @@ class CommandRunnerTest {
             Map.entry("share destroy", "g1 docs"),
             Map.entry("target create", "g1 db --volume tank --size 1G"),
             Map.entry("target list", "g1"),
+            Map.entry("target show", "g1 vm"),
             Map.entry("target set", "g1 vm --remove 1"),
             Map.entry("target destroy", "g1 vm"),
             Map.entry("domain join", "g1 corp.test --dns 10.77.0.2 --password /root/admin"),

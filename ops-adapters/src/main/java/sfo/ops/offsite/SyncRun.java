@@ -125,7 +125,7 @@ record SyncRun(
         remarks.addAll(remove(metadata, obsolete(RunHistory.read(exec, to(), call))));
         remarks.addAll(transfer.remarks());
         if (owners.isEmpty()) {
-            remarks.add("the destination's user cannot set owners, so only sfo restore brings them back");
+            remarks.add("the destination's user cannot set owners, so a copy by hand would lack them");
         }
         remarks.addAll(sync.remarks(manifest));
         return totals + remarks.stream().map(remark -> "; " + remark).collect(Collectors.joining());

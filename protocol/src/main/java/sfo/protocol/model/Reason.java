@@ -21,7 +21,7 @@ public record Reason(
         String mend,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) String resource,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) Optional<Integer> seconds) {
-    private static final Pattern FRACTION_OF_SECOND = Pattern.compile("(?<=T\\d\\d:\\d\\d:\\d\\d)\\.\\d+Z");
+    private static final Pattern FRACTION_OF_SECOND = Pattern.compile("(?<=T\\d\\d:\\d\\d:\\d\\d)\\.\\d{4,}Z");
 
     public Reason {
         text = text != null && text.indexOf('Z') >= 0

@@ -44,7 +44,7 @@ final class RestoreSnapshot extends SnapshotCommands.OnSnapshot {
             names = "--from",
             paramLabel = "DESTINATION",
             description =
-                    "Restore from this off-site copy. NAME is then a state that sfo restore --list shows, or a date or time by which it was taken.")
+                    "Restore from this off-site copy. NAME is then the name of a state, or a date or time by which it was taken.")
     @Nullable
     String from;
 

@@ -51,7 +51,7 @@ public final class CopyStates {
             throw new Invalid(
                     "time",
                     time,
-                    "a state from sfo restore --list, a date such as 2027-01-31, or a time such as 2027-01-31T18:00:00+01:00");
+                    "the name of a state, a date such as 2027-01-31, or a time such as 2027-01-31T18:00:00+01:00");
         }
     }
 }
