@@ -10,6 +10,7 @@ import sfo.it.cluster.client.KernelClient;
 import sfo.it.cluster.client.Mount;
 import sfo.it.cluster.client.Program;
 import sfo.it.cluster.client.Protocol;
+import sfo.it.cluster.client.StockClients;
 import sfo.testing.LongTest;
 
 /** Restores while programs work on the kernel's clients. */
@@ -68,5 +69,25 @@ class RestoreUnderClientsIT extends Scenario {
         a.sfo.whenReady("move demo --to b");
         assertThat(a.log()).contains(" reverted in ").doesNotContain("rolling back");
         assertThat(b.log()).contains(" done in ");
+    }
+
+    @Test
+    void aLongRestoreLetsTheOtherSharesOfItsServerContinue() {
+        serve(localServers().stepFaults());
+        a.sfo.must("share create demo other --smb --guest --path other --create-directories");
+        a.sh("cd " + TANK + "; printf 1 | tee data/file other/file");
+        a.sfo.must("snapshot create demo/tank monday");
+        a.sh("printf 2 >" + TANK + "/data/file");
+        a.failStep("restore-copy", "after hang-ms 50000");
+        var restore = a.sfo.begin("snapshot restore demo/tank monday --path data -y");
+        until("the data is copied", () -> !a.hasStepFault("restore-copy"));
+        StockClients clients = StockClients.of(cluster);
+        until(
+                "the other share is served again",
+                () -> clients.smbError("other", "ls").isEmpty());
+        assertThat(restore).isNotDone();
+        assertThat(restore.join().exit()).isZero();
+        assertThat(clients.smbRead("s", "file")).isEqualTo("1");
+        assertThat(a.log()).doesNotContain("restarting failed resources", ": repair 1 of");
     }
 }

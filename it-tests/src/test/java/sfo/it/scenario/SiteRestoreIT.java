@@ -55,7 +55,7 @@ class SiteRestoreIT extends Scenario {
         String repeated =
                 restore + " --from " + vault + "/moved --size docs=400M --backing docs:d=" + b.home() + "/disk";
         a.sfo.must(repeated + " --dry-run");
-        HostFiles.holdRsync(a, "--delete-before*" + DOCS);
+        HostFiles.holdRsync(a, "--sparse*--no-perms*" + DOCS);
         var interrupted = a.sfo.begin(repeated);
         until("the second volume is being restored", () -> interrupted.isDone() || a.succeeds("test -e /run/held"));
         assertThat(interrupted).isNotDone();
@@ -76,7 +76,10 @@ class SiteRestoreIT extends Scenario {
         }
         a.sfo.refused("RESTORE-TARGET-IN-USE", repeated);
         until("the sync is scheduled", () -> a.sfo.run("auto show tank").out().contains("WAITING"));
-        b.sfo.must("auto set demo docs --keep-deleted 7");
+        b.sfo.must("auto set demo docs --no-delete");
+        assertThat(definition(a).findValuesAsText("deletes")).containsExactly("true", "false");
+        b.sfo.must("auto set demo docs --delete --keep-deleted 7");
+        assertThat(definition(a).findValuesAsText("deletes")).containsExactly("true", "true");
         assertThat(definition(a).findValuesAsText("keepDeleted")).containsExactly("30", "7");
         a.sfo.must("auto run tank");
         cluster.awaitReady(a);
@@ -96,7 +99,7 @@ class SiteRestoreIT extends Scenario {
         a.sfo.must("auto run copy");
         create(localServers().beforeStart(HostFiles::separateEtc));
         cluster.start();
-        cluster.nodes().forEach(node -> HostFiles.holdRsync(node, "--delete-before"));
+        cluster.nodes().forEach(node -> HostFiles.holdRsync(node, "--sparse*--no-perms"));
         String restore = "restore demo -y --verbose --from " + vault;
 
         var destroyed = beginHeld(a, restore);

@@ -15,6 +15,7 @@ import sfo.it.cluster.Scenario;
 import sfo.it.cluster.client.StockClients;
 import sfo.it.cluster.host.HostStorage;
 import sfo.protocol.model.Engine;
+import sfo.protocol.model.IscsiTarget;
 import sfo.testing.LongTest;
 
 /** {@code sfo snapshot} with real clients, on each kind of volume. */
@@ -137,6 +138,17 @@ class SnapshotRestoreIT extends Scenario {
         cluster.awaitMirrors(a, b);
         snapshotAndDamage();
         moveRestoreAndUndo();
+        client().spawn("qemu-io -f raw -c 'sleep 600000' iscsi://" + ADDRESS + "/" + IscsiTarget.iqn("demo", "vm")
+                + "/1");
+        until(
+                "an initiator is logged in",
+                () -> !b.sfo.must("target show demo vm")
+                        .json()
+                        .path("initiators")
+                        .isEmpty());
+        b.sfo.refused("LUN-IN-USE", RESTORE);
+        b.sfo.refused("LUN-IN-USE", "target resolve demo vm --use restored -y");
+        b.sfo.must(RESTORE, "--ignore-initiators");
     }
 
     @Test

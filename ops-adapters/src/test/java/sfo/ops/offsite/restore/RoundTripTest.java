@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,9 +25,11 @@ import sfo.ops.api.SiteCopies.Copy;
 import sfo.ops.autoservice.Services;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
+import sfo.ops.offsite.RsyncCopy;
 import sfo.ops.volume.fs.MountedVolumes;
 import sfo.ops.volume.fs.Zfs;
 import sfo.protocol.model.AutoService;
+import sfo.protocol.model.CopyManifest;
 import sfo.protocol.model.Destination;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Volume;
@@ -244,6 +247,42 @@ class RoundTripTest extends Sandbox {
         assertThat(sh("cat vault/copy/.sfo/deleted/*/data/file").strip()).isEqualTo("one");
         restores.restore(group, TANK, find(vault), call());
         assertThat(sh("stat -c %u new/data/file").strip()).isEqualTo("1234");
+    }
+
+    /** Writes the copy as release 0.3.0 did: the files, with their list and checksums beside the manifest. */
+    @Test
+    void restoresAndThenUpdatesACopyWithoutStates() throws Exception {
+        sync("old", service(vault));
+        CopyManifest now = find(vault).get(0).manifest();
+        sh("cd vault/copy/.sfo; rm -r states copy/*");
+        Path meta = Path.of(vault, RsyncCopy.META);
+        RsyncCopy files = new RsyncCopy(exec, Destination.parse(vault));
+        files.list(meta.resolve(RsyncCopy.FILE_LIST), call());
+        files.listSums(meta.resolve(RsyncCopy.FILE_SUMS), call());
+        var earlier = new CopyManifest(
+                now.group(),
+                now.service(),
+                now.takenAt(),
+                now.volumeIds(),
+                true,
+                true,
+                true,
+                RsyncCopy.checksums(exec, meta, call()),
+                Map.of());
+        Files.writeString(meta.resolve(RsyncCopy.MANIFEST), earlier.text());
+        Files.writeString(meta.resolve(RsyncCopy.BEGUN), earlier.takenAt().toString());
+
+        assertThat(restores.states("g1", vault, call()))
+                .extracting(Copy::manifest)
+                .containsExactly(earlier);
+        assertThat(restores.check(find(vault).get(0), call())).isEqualTo(new SiteCopies.Check(List.of(), List.of()));
+        restores.restore(group, TANK, find(vault), call());
+        assertThat(sh("rsync -naHAXicO --delete --exclude=/.s* old/ new/")).isEmpty();
+        sh("cd vault/copy/data; echo two >file; touch -r ../../../old/data/file file");
+        assertThat(defects()).singleElement().asString().contains("data/file");
+        sync("old", service(vault));
+        assertThat(defects()).isEmpty();
+        assertThat(meta.resolve(RsyncCopy.FILE_SUMS)).doesNotExist();
     }
 
     @Test
