@@ -188,7 +188,7 @@ final class RestoreCommand extends Subcommand {
 
     private Answer restore(Source source) {
         String checked =
-                "Dry run. The copy is " + (source.complete() ? "complete" : "incomplete") + ". No changes were made.";
+                "Dry run: the copy is " + (source.complete() ? "complete" : "incomplete") + ". No changes were made.";
         Answer admitted = session().await(restores().admit(source, intoEmpty));
         if (admitted.exit() != ExitCode.DONE) {
             return dryRun

@@ -23,7 +23,7 @@ public final class Table {
      * single line.
      */
     private static final Pattern WORD =
-            Pattern.compile("(?<=^| )((?:on \\S+, )?run: [^;)]*|(?:sfo|apt-get) [a-z][^;)]*?(?=[;)]|[.,] |$))?[^ ]*");
+            Pattern.compile("(?<=^| )((?:on \\S+, )?(?<!Dry )run: [^;)]*|(?:sfo|apt-get) [a-z][^;)]*?(?=[;)]|[.,] |$))?[^ ]*");
 
     /** @param note shown below the cells, across all columns */
     private record Row(List<String> cells, String note) {}
