@@ -121,6 +121,9 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     /** True while the saga is inspecting resources or reapplying those found missing. */
     private boolean looking;
 
+    /** Whether a {@link Look} is stashed. One is enough, and a queue of them would keep a repair waiting. */
+    private boolean lookWaits;
+
     private boolean repairing;
 
     /** Whether this actor has already recovered once. It recovers again only after a journal failure. */
@@ -198,6 +201,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                 repairing = false;
             } else {
                 looking = false;
+                lookWaits = false;
             }
             parent.tell(finished.result());
             return Effect().none().thenUnstashAll();
@@ -215,7 +219,10 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
             goesBack = true;
             reversal = Optional.of(order);
         }
-        if (waits(state, order)) {
+        if (order instanceof Look && lookWaits) {
+            return Effect().none();
+        } else if (waits(state, order)) {
+            lookWaits |= order instanceof Look;
             return Effect().stash();
         } else if (order instanceof SagaInput input) {
             boolean unrequested = input instanceof SagaInput.AdjustPrepared && asked.isEmpty();
@@ -254,7 +261,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
     /** Whether the request must wait for a running probe, repair or change, because their steps would conflict. */
     private boolean waits(SagaState state, SagaRequest order) {
         boolean changes = state.adjusting().isPresent();
-        return (order instanceof Look && looking)
+        return ((order instanceof Look || order instanceof SagaRequest.Reapply) && looking)
                 || (order instanceof Adjust && (looking || repairing || changes || asked.isPresent()))
                 || (reverses(order) && changes);
     }

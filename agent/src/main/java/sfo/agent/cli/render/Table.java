@@ -22,8 +22,8 @@ public final class Table {
      * Matches one word for line wrapping. A suggested command counts as one word, so that it can be copied from a
      * single line.
      */
-    private static final Pattern WORD =
-            Pattern.compile("(?<=^| )((?:on \\S+, )?(?<!Dry )run: [^;)]*|(?:sfo|apt-get) [a-z][^;)]*?(?=[;)]|[.,] |$))?[^ ]*");
+    private static final Pattern WORD = Pattern.compile(
+            "(?<=^| )((?:on \\S+, )?(?<!Dry )run: [^;)]*|(?:sfo|apt-get) [a-z][^;)]*?(?=[;)]|[.,] |$))?[^ ]*");
 
     /** @param note shown below the cells, across all columns */
     private record Row(List<String> cells, String note) {}
