@@ -178,7 +178,11 @@ public final class Preflight {
     List<Reason> findings(Assessment assessment, boolean needsLease, boolean overridden) {
         String from = assessment.from();
         List<Reason> found = byRecord(assessment, overridden);
-        List<Reason> all = new ArrayList<>(SpareRules.with(spare(assessment.group(), from), found));
+        // A failover is also refused by the definition in the journal, which can differ from the assessed one.
+        Optional<Reason> spare = spare(context.definition(), from)
+                .filter(reason -> reason.weight() == Weight.BLOCKS)
+                .or(() -> spare(assessment.group(), from));
+        List<Reason> all = new ArrayList<>(SpareRules.with(spare, found));
         if (!ReasonCode.MIRROR_BEHIND.isIn(all) && !context.ownsClaim()) {
             progress.notCurrent().forEach(volume -> all.add(OutdatedCopies.behind(context.group(), volume)));
         }
