@@ -27,7 +27,7 @@ final class Replication {
             .on(
                     MirrorEffect.Run.class,
                     (r, run) -> r.participant.node.later(1 + r.world.randomInt(30), () -> r.run(run.task())))
-            .ignore(MirrorEffect.Warn.class)
+            .on(MirrorEffect.Warn.class, (r, warn) -> r.world.log(r.participant.name + " warns: " + warn.text()))
             .complete();
 
     private static final BiConsumer<Replication, MirrorTask> TASKS = new Dispatch<MirrorTask, Replication>(
@@ -122,8 +122,14 @@ final class Replication {
         });
     }
 
-    private void send(String to, MirrorMessage message) {
+    private void send(String to, MirrorMessage sent) {
         Participant other = participant.group.on(to);
+        // An older agent knows neither the progress in a heartbeat nor the branch point that is compared with it.
+        MirrorMessage message =
+                sent instanceof MirrorMessage.OpenTarget open && (world.isBeforeUpgrade() || other.node.older)
+                        ? new MirrorMessage.OpenTarget(
+                                open.from(), open.group(), open.volume(), open.claim(), open.acceptLoss())
+                        : sent;
         world.deliver(participant.node, other.node, () -> other.replication.take(new MirrorInput.Received(message)));
     }
 
