@@ -325,9 +325,10 @@ final class Group {
             Participant participant = on(node);
             open += participant.isOpen() ? 1 : 0;
             // Clients cannot write to the volume once the appliance's lease has expired.
-            writable += node.power && participant.isMounted() && participant.passes() && mirror.keepsWrites(participant)
-                    ? 1
-                    : 0;
+            writable +=
+                    node.power && participant.isMounted() && !participant.isShutOut() && mirror.keepsWrites(participant)
+                            ? 1
+                            : 0;
         }
         if (excuse.isEmpty()) {
             if (open > 1) {

@@ -170,6 +170,18 @@ final class Participant {
         return !gated || world.now() < passUntil;
     }
 
+    /**
+     * Whether the lease has expired and no client can reach the volumes. Before a start has installed the lease filter, that
+     * holds only while the interface is down.
+     */
+    boolean isShutOut() {
+        return gated
+                ? !passes()
+                : world.now() >= passUntil
+                        && !host.isOpen()
+                        && sagas.values().stream().anyMatch(Saga::awaitsLeaseFilter);
+    }
+
     boolean isAdjusting() {
         return sagas.values().stream().anyMatch(Saga::isAdjusting);
     }

@@ -120,6 +120,15 @@ final class Saga {
         }
     }
 
+    /** Whether this saga starts the group, and has yet to install the lease filter on which its interface depends. */
+    boolean awaitsLeaseFilter() {
+        return state.opened().isPresent()
+                && state.ended().isEmpty()
+                && state.plan().steps().stream()
+                        .anyMatch(step -> step.resource() instanceof Resource.IsolationLease
+                                && state.mark(step) != SagaState.Mark.DONE);
+    }
+
     boolean isAdjusting() {
         return state.adjusting().isPresent();
     }
