@@ -2,8 +2,8 @@
  * Makes WRITE SAME fast and UNMAP durable in tgtd, which has its LUNs open with O_SYNC (ADR 0010).
  *
  * For WRITE SAME, a worker thread of tgtd writes one block at a time from the same buffer. This library collects those
- * writes into large ones. A worker completes each command by taking a mutex, so the last batch is written then, and the
- * holes of an UNMAP are flushed.
+ * writes into large ones. A worker completes each command by taking a mutex, so the last batch is written then. One
+ * flush then stores all batches, or all holes of an UNMAP.
  */
 #include "unproved.h"
 
@@ -26,26 +26,47 @@ static __thread struct {
     off_t end;
     char *batch;
     size_t size;
-    bool has_holes;
+    bool unflushed;
 } run;
 
+/* Opens the LUN again without O_SYNC. Returns the same descriptor if that fails. */
+static int open_plain(int fd) {
+    char link[32];
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    int plain = REAL(open)(link, O_WRONLY | O_CLOEXEC);
+    return plain < 0 ? fd : plain;
+}
+
+static void close_plain(int plain, int fd) {
+    int saved = errno;
+    if (plain != fd) close(plain);
+    errno = saved;
+}
+
+/* Waits until the disk has the batch in its cache, so that a write error is known while the batch can still be repeated. */
 static bool write_batch(void) {
-    for (size_t done = 0; done < run.size;) {
-        ssize_t written = REAL(pwrite)(run.fd, run.batch + done, run.size - done, run.end - (off_t) (run.size - done));
-        if (written <= 0) return false;
-        done += (size_t) written;
+    if (run.size == 0) return true;
+    int plain = open_plain(run.fd);
+    off_t start = run.end - (off_t) run.size;
+    size_t done = 0;
+    for (ssize_t written; done < run.size; done += (size_t) written) {
+        written = REAL(pwrite)(plain, run.batch + done, run.size - done, start + (off_t) done);
+        if (written <= 0) break;
     }
-    run.size = 0;
-    return true;
+    run.unflushed = true;
+    unsigned wait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+    if (done == run.size && sync_file_range(plain, start, (off_t) done, wait) == 0) run.size = 0;
+    close_plain(plain, run.fd);
+    return run.size == 0;
 }
 
 /* tgtd already considers the command successful. If its changes cannot be stored, the command must not complete. */
 static void end_run(void) {
-    for (bool first = true; !write_batch() || (run.has_holes && fsync(run.fd) != 0); first = false) {
+    for (bool first = true; !write_batch() || (run.unflushed && fsync(run.fd) != 0); first = false) {
         if (first) fprintf(stderr, "simple-failover: a command is waiting, because its change cannot be stored: %m\n");
         sleep(1);
     }
-    run.has_holes = false;
+    run.unflushed = false;
     free(run.batch);
     run.batch = NULL;
     run.source = NULL;
@@ -78,7 +99,7 @@ ssize_t pwrite(int fd, const void *data, size_t size, off_t offset) {
 __typeof__(pwrite) pwrite64 __attribute__((alias("pwrite"), copy(pwrite)));
 
 int pthread_mutex_lock(pthread_mutex_t *mutex) {
-    if (run.source || run.batch || run.has_holes) end_run();
+    if (run.source || run.batch || run.unflushed) end_run();
     return REAL(pthread_mutex_lock)(mutex);
 }
 
@@ -100,14 +121,12 @@ __typeof__(__open_2) __open64_2 __attribute__((alias("__open_2"), copy(__open_2)
 
 /* Not every file system applies O_SYNC to punching a hole, and those that do would commit each range of an UNMAP. */
 int fallocate(int fd, int mode, off_t offset, off_t size) {
-    if (!run.has_holes || run.fd != fd) end_run();
-    char link[32];
-    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    int plain = REAL(open)(link, O_WRONLY | O_CLOEXEC);
-    int result = REAL(fallocate)(plain < 0 ? fd : plain, mode, offset, size), error = errno;
-    if (plain >= 0) close(plain);
+    if (!run.unflushed || run.fd != fd) end_run();
+    int plain = open_plain(fd);
+    int result = REAL(fallocate)(plain, mode, offset, size), error = errno;
+    close_plain(plain, fd);
     run.fd = fd;
-    run.has_holes = true;
+    run.unflushed = true;
     if (is_unproved()) end_run();
     errno = error;
     return result;

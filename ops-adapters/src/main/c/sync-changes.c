@@ -30,17 +30,19 @@
 #include <unistd.h>
 
 /*
- * One SMB request often changes the same file several times. The main thread of smbd sends all replies, so it collects
- * its changes here and flushes each file once, before it next sends. No other thread uses this list.
+ * One request often changes the same file several times, so a thread collects its changes here and flushes each file once.
+ * The main thread of smbd, which sends all replies, does so before it next sends. A thread of NFS-Ganesha does so at the
+ * end of an operation.
  */
-static struct {
+static __thread struct {
     int fd;
     dev_t device;
     ino_t inode;
 } pending[8];
-static unsigned pending_count;
+static __thread unsigned pending_count;
+static __thread bool in_nfs_operation;
 
-static bool can_defer(void) {
+static bool sends_smb_replies(void) {
     return is_smbd() && gettid() == getpid();
 }
 
@@ -61,17 +63,21 @@ static bool may_reach_client(int fd) {
     return !internal;
 }
 
-/* The changes have been reported as successful within smbd, so only a lost connection can withdraw them. */
-static void flush_pending(int destination) {
-    if (!can_defer() || pending_count == 0 || !may_reach_client(destination)) return;
+static int flush_pending(void) {
+    int result = 0;
     for (unsigned i = 0; i < pending_count; i++) {
-        if (flush(pending[i].fd) != 0) {
-            fprintf(stderr, "simple-failover: disconnecting an SMB client, because fsync failed: %m\n");
-            _exit(1);
-        }
+        if (result == 0) result = flush(pending[i].fd);
         close_quietly(pending[i].fd);
     }
     pending_count = 0;
+    return result;
+}
+
+/* The changes have been reported as successful within smbd, so only a lost connection can withdraw them. */
+static void before_sending(int destination) {
+    if (pending_count == 0 || !sends_smb_replies() || !may_reach_client(destination) || flush_pending() == 0) return;
+    fprintf(stderr, "simple-failover: disconnecting an SMB client, because fsync failed: %m\n");
+    _exit(1);
 }
 
 /*
@@ -80,7 +86,7 @@ static void flush_pending(int destination) {
  */
 static int queue_flush(int fd) {
     struct stat file;
-    if (!can_defer() || is_unproved() || fstat(fd, &file) != 0) return flush(fd);
+    if (!(in_nfs_operation || sends_smb_replies()) || is_unproved() || fstat(fd, &file) != 0) return flush(fd);
     for (unsigned i = 0; i < pending_count; i++) {
         if (pending[i].device == file.st_dev && pending[i].inode == file.st_ino) return 0;
     }
@@ -296,7 +302,7 @@ ssize_t pwritev(int fd, const struct iovec *parts, int count, off_t offset) {
     return write_behind(fd, REAL(pwritev)(fd, parts, count, offset));
 }
 ALSO(pwritev, pwritev64)
-REPLACE(int, ftruncate, (int fd, off_t size), (fd, size), flush_now(fd))
+REPLACE(int, ftruncate, (int fd, off_t size), (fd, size), in_nfs_operation ? flush_before_reply(fd) : flush_now(fd))
 ALSO(ftruncate, ftruncate64)
 REPLACE(int, fallocate, (int fd, int mode, off_t offset, off_t size), (fd, mode, offset, size), flush_now(fd))
 ALSO(fallocate, fallocate64)
@@ -321,11 +327,35 @@ int ioctl(int fd, unsigned long request, ...) {
 
 /* The two functions with which smbd replies. */
 ssize_t sendmsg(int socket, const struct msghdr *message, int flags) {
-    flush_pending(socket);
+    before_sending(socket);
     return REAL(sendmsg)(socket, message, flags);
 }
 
 ssize_t writev(int fd, const struct iovec *parts, int count) {
-    flush_pending(fd);
+    before_sending(fd);
     return REAL(writev)(fd, parts, count);
 }
+
+/*
+ * The operations of NFS-Ganesha that make several changes. Their parameters differ between versions, but all are integers
+ * or pointers, so more words are passed on than any version takes. A build that bypasses these flushes call by call.
+ */
+enum { ERR_FSAL_IO = 5 };
+struct fsal_status {
+    int major, minor;
+};
+
+#define NFS_OPERATION(name)                                                                                         \
+    struct fsal_status name(long a, long b, long c, long d, long e, long f, long g, long h, long i, long j, long k, \
+                            long l, long m, long n, long o, long p) {                                               \
+        bool nested = in_nfs_operation;                                                                             \
+        in_nfs_operation = true;                                                                                    \
+        struct fsal_status status = REAL(name)(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p);                     \
+        in_nfs_operation = nested;                                                                                  \
+        return nested || flush_pending() == 0 ? status : (struct fsal_status){ERR_FSAL_IO, errno};                  \
+    }
+
+NFS_OPERATION(fsal_open2)
+NFS_OPERATION(fsal_create)
+NFS_OPERATION(fsal_setattr)
+NFS_OPERATION(fsal_rename)

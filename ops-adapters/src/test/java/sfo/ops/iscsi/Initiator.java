@@ -6,6 +6,7 @@ import com.sun.jna.NativeLibrary;
 import com.sun.jna.Pointer;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.share.ServerHost;
@@ -45,6 +46,13 @@ public final class Initiator implements AutoCloseable {
                 .put(13, (byte) 64)
                 .array();
         return status("iscsi_scsi_command_sync", session, 1, pointer("scsi_create_task", 16, command, 0, 0), 0L);
+    }
+
+    /** Writes one value to the first blocks with WRITE SAME (16). */
+    public int fill(byte value, int blocks) {
+        byte[] block = new byte[512];
+        Arrays.fill(block, value);
+        return status("iscsi_writesame16_sync", session, 1, 0L, block, 512, blocks, 0, 0, 0, 0);
     }
 
     /** Unmaps this many separate ranges in one command. */

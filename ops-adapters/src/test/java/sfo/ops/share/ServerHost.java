@@ -50,6 +50,9 @@ public final class ServerHost {
     public static final String ADDRESS = "10.98.7.50";
     public static final long LUN_BYTES = 16L << 20;
 
+    /** The size of the LUNs that are defined from now on. */
+    public long lunBytes = LUN_BYTES;
+
     public final String group;
     public final Path volume;
     public final Namespace client;
@@ -181,10 +184,10 @@ public final class ServerHost {
     /** Defines a target, and creates the files of its LUNs. */
     public IscsiTarget target(String name, int id, int count, List<String> initiators, List<String> clients) {
         List<Lun> luns = IntStream.rangeClosed(1, count)
-                .mapToObj(n -> new Lun(n, "tank", "luns/" + name + "-" + n, LUN_BYTES, "5e71a1" + id + "f" + n))
+                .mapToObj(n -> new Lun(n, "tank", "luns/" + name + "-" + n, lunBytes, "5e71a1" + id + "f" + n))
                 .toList();
         unchecked(() -> Files.createDirectories(volume.resolve("luns")));
-        luns.forEach(lun -> unchecked(() -> sparseFile(volume.resolve(lun.path()), LUN_BYTES)));
+        luns.forEach(lun -> unchecked(() -> sparseFile(volume.resolve(lun.path()), lunBytes)));
         return new IscsiTarget(name, IscsiTarget.iqn("g1", name), id, luns, initiators, clients);
     }
 

@@ -3,6 +3,7 @@ package sfo.ops.share.durability;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.iscsi.Initiator;
 import sfo.ops.share.ServerHost;
+import sfo.ops.share.nfs.NfsCreation;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.ServerSettings;
 import sfo.testing.HostTest;
@@ -94,6 +96,35 @@ class FlushCountTest extends ServedDisk {
             assertThat(flushesOf(() -> assertThat(initiator.unmap(50)).isZero()))
                     .isBetween(1L, 2L);
         }
+    }
+
+    @Test
+    void aWriteSameTakesNoMoreFlushesForMoreBlocks() throws Exception {
+        host.lunBytes = 40 << 20;
+        serve("ext4", ServerSettings.DEFAULT);
+        try (Initiator initiator = new Initiator(host, "iqn.2024-07.test:one", IscsiTarget.iqn("g1", "vm"))) {
+            assertThat(flushesOf(
+                            () -> assertThat(initiator.fill((byte) 7, 40 << 11)).isZero()))
+                    .isBetween(2L, 4L);
+        }
+        byte[] expected = new byte[40 << 20];
+        Arrays.fill(expected, (byte) 7);
+        assertThat(Arrays.mismatch(afterPowerCut("ext4").lun(), expected)).isEqualTo(-1);
+    }
+
+    @Test
+    void anNfsRequestWithSeveralChangesTakesOneCommit() throws Exception {
+        serve("ext4", ServerSettings.DEFAULT);
+        try (LibNfs nfs = new LibNfs(host, "/n", 3)) {
+            nfs.create("/old");
+            assertThat(flushesOf(() -> nfs.call("nfs_rename", "/old", "/new"))).isBetween(1L, 2L);
+        }
+        try (NfsCreation creation = new NfsCreation(host, "/n")) {
+            long before = disk.flushes();
+            creation.withAttributes("file", 1234);
+            assertThat(disk.flushes() - before).isBetween(1L, 2L);
+        }
+        assertThat(afterPowerCut("ext4").tree().get("file")).containsEntry("owner", "1234");
     }
 
     @ParameterizedTest
