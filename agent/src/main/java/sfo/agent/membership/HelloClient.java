@@ -1,13 +1,17 @@
 package sfo.agent.membership;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.ConnectException;
+import java.net.Proxy;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Map;
@@ -19,9 +23,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 import sfo.agent.tls.Tls;
 import sfo.config.load.Settings;
@@ -46,10 +52,12 @@ public final class HelloClient implements AutoCloseable {
         return thread;
     });
     private final HttpClient http;
+    private final SSLSocketFactory sockets;
     /** The timeout for each appliance. It doubles after each timeout, and a prompt answer resets it. */
     private final Map<String, Duration> limits = new ConcurrentHashMap<>();
 
     public HelloClient(SSLContext tls) {
+        sockets = tls.getSocketFactory();
         http = HttpClient.newBuilder()
                 .sslContext(tls)
                 .version(HttpClient.Version.HTTP_1_1)
@@ -89,10 +97,25 @@ public final class HelloClient implements AutoCloseable {
                 .build();
         return http.sendAsync(post, HttpResponse.BodyHandlers.ofByteArray())
                 .thenApply(answer -> body(peer, path, answer))
-                .thenApply(body -> result == byte[].class
-                        ? result.cast(body)
-                        : Json.read(new String(body, StandardCharsets.UTF_8), result))
+                .thenApply(body -> Json.read(new String(body, StandardCharsets.UTF_8), result))
                 .orTimeout(RESULT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    /** Calls an endpoint that answers with bulk data. It blocks, which costs far less processor time than {@link #post}. */
+    public byte[] download(Settings.Peer peer, String path, Object request) throws IOException {
+        var connection = (HttpsURLConnection) uri(peer, path).toURL().openConnection(Proxy.NO_PROXY);
+        connection.setSSLSocketFactory(sockets);
+        connection.setConnectTimeout((int) LONGEST.toMillis());
+        connection.setReadTimeout((int) RESULT.toMillis());
+        connection.setInstanceFollowRedirects(false);
+        connection.setDoOutput(true);
+        try (OutputStream body = connection.getOutputStream()) {
+            body.write(Json.bytes(request));
+        }
+        requireAnswer(peer, path, connection.getServerCertificates(), connection.getResponseCode());
+        try (InputStream body = connection.getInputStream()) {
+            return body.readAllBytes();
+        }
     }
 
     /** Why a call of {@link #post} failed, for an operator. */
@@ -112,19 +135,24 @@ public final class HelloClient implements AutoCloseable {
 
     private static byte[] body(Settings.Peer peer, String path, HttpResponse<byte[]> answer) {
         try {
-            String certified = Tls.commonName(
-                    (X509Certificate) answer.sslSession().orElseThrow().getPeerCertificates()[0]);
-            if (!certified.equals(peer.appliance())) {
-                throw new IOException("its address responded with the certificate of \"" + certified + "\"");
-            }
-            return switch (answer.statusCode()) {
-                case 200 -> answer.body();
-                case 404 -> throw new PeerEndpoint.Unknown(path);
-                case 503 -> throw new IOException("the agent is starting or busy");
-                default -> throw new IOException("HTTP status " + answer.statusCode());
-            };
+            requireAnswer(peer, path, answer.sslSession().orElseThrow().getPeerCertificates(), answer.statusCode());
+            return answer.body();
         } catch (IOException e) {
             throw new CompletionException(e);
+        }
+    }
+
+    private static void requireAnswer(Settings.Peer peer, String path, Certificate[] chain, int status)
+            throws IOException {
+        String certified = Tls.commonName((X509Certificate) chain[0]);
+        if (!certified.equals(peer.appliance())) {
+            throw new IOException("its address responded with the certificate of \"" + certified + "\"");
+        }
+        switch (status) {
+            case 200 -> {}
+            case 404 -> throw new PeerEndpoint.Unknown(path);
+            case 503 -> throw new IOException("the agent is starting or busy");
+            default -> throw new IOException("HTTP status " + status);
         }
     }
 

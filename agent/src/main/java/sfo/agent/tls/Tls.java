@@ -103,6 +103,7 @@ public final class Tls {
                         : new X509Certificate[] {certificates.own()});
         KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         keys.init(own, new char[0]);
+        BulkCipher.install();
         SSLContext context = SSLContext.getInstance("TLSv1.3");
         context.init(keys.getKeyManagers(), new TrustManager[] {new Members(trusting(certificates.authority()))}, null);
         return context;

@@ -27,7 +27,9 @@ import sfo.protocol.peer.ImagePartRequest;
  * another, so no request lasts long. One object serves one volume.
  */
 final class ImageParts {
-    private static final int PART = 2 << 20;
+    /** Larger parts would not fit into the young generation of the heap, and each would cause a full collection. */
+    private static final int PART = 384 << 10;
+
     private static final Duration STEP = Duration.ofSeconds(10);
     private static final Executor AFTER_SILENCE =
             CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES, DaemonThreads.pool("image-parts"));

@@ -56,6 +56,14 @@ public final class LocalPeers implements PeerOperations {
                 .orElseGet(() -> CompletableFuture.failedFuture(new IOException("it is not a peer of " + self)));
     }
 
+    public byte[] download(String appliance, String path, Object request) throws IOException {
+        Settings.Peer peer = peers.stream()
+                .filter(each -> each.appliance().equals(appliance))
+                .findFirst()
+                .orElseThrow(() -> new IOException("it is not a peer of " + self));
+        return client.download(peer, path, request);
+    }
+
     private static Reply failed(String appliance, Throwable cause) {
         if (cause instanceof PeerEndpoint.Unknown) {
             String text = "The agent on " + appliance + " is an older release. Upgrade it, or run the command there.\n";

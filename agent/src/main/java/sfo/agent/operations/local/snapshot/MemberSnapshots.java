@@ -1,5 +1,6 @@
 package sfo.agent.operations.local.snapshot;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -90,13 +91,11 @@ record MemberSnapshots(GroupsPart part, GroupAccess access, LocalPeers peers) {
         return offset -> {
             byte[] reply;
             try {
-                reply = peers.post(
-                                member,
-                                ImagePartRequest.PATH,
-                                new ImagePartRequest(image.group(), image.volume(), image.id(), path, offset),
-                                byte[].class)
-                        .join();
-            } catch (CompletionException e) {
+                reply = peers.download(
+                        member,
+                        ImagePartRequest.PATH,
+                        new ImagePartRequest(image.group(), image.volume(), image.id(), path, offset));
+            } catch (IOException e) {
                 throw new HostException(member + ": " + HelloClient.describe(e), e);
             }
             if (reply.length == 0) {
