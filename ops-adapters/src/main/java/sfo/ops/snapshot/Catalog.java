@@ -14,6 +14,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.server.RunFiles;
 import sfo.ops.snapshot.files.Cancellation;
+import sfo.ops.snapshot.files.SavedLinks;
 import sfo.ops.snapshot.files.Tree;
 import sfo.ops.volume.SnapshotImages;
 import sfo.ops.volume.fs.SnapshotMounts;
@@ -108,6 +109,10 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
 
     Tree savedAbsences(String id) throws HostException {
         return new Tree(savedFiles(id).root().resolveSibling("absent"));
+    }
+
+    SavedLinks savedLinks(String id) throws HostException {
+        return new SavedLinks(new Tree(root().resolve(".sfo/removed-links").resolve(id)));
     }
 
     List<String> ids(Call call) throws IOException, HostException {
@@ -217,6 +222,9 @@ record Catalog(Place place, SnapshotAccess access, String group, String volume) 
 
     /** Does nothing if there is no such snapshot. */
     void remove(String id, Cancellation cancellation, Call call) throws IOException, HostException {
+        if (isUndo(id) && isServed()) {
+            Tree.delete(savedLinks(id).handles().root(), cancellation);
+        }
         if (!ids(call).contains(id)) {
             return;
         }

@@ -211,13 +211,13 @@ record RestoreSaga(
                 case SAVE -> steps.save(state.undo().orElseThrow());
                 case COPY -> {
                     if (state.plan().replaces()) {
-                        steps.replace(state.request().snapshot());
+                        steps.replace(state.request().snapshot(), state.undo());
                     } else {
                         steps.stage(state.request().snapshot());
                     }
                 }
                 case PLACE -> steps.unstage(true);
-                case ROLL_BACK -> steps.replace(state.undo().orElseThrow());
+                case ROLL_BACK -> steps.replace(state.undo().orElseThrow(), Optional.empty());
                 case DISCARD -> discard(state, steps);
                 case DONE, UNDONE, ABANDONED -> throw new IllegalStateException("the restore has ended");
             }

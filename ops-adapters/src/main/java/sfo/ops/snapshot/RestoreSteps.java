@@ -345,8 +345,12 @@ record RestoreSteps(
         });
     }
 
-    /** Makes the destination equal to a snapshot. */
-    void replace(String snapshot) throws IOException, HostException {
+    /**
+     * Makes the destination equal to a snapshot.
+     *
+     * @param undo the snapshot that has the replaced data
+     */
+    void replace(String snapshot, Optional<String> undo) throws IOException, HostException {
         if (plan.orElseThrow().oneFile()) {
             stage(snapshot);
             unstage(true);
@@ -354,7 +358,10 @@ record RestoreSteps(
         }
         withViews(snapshot, (source, live) -> {
             Changes changes = inPlace(snapshot, source, live);
-            copier().apply(changes);
+            if (undo.isPresent() && !path().equals(Tree.TOP)) {
+                catalog.savedLinks(undo.get()).save(changes);
+            }
+            copier().apply(changes, Optional.of(catalog.savedLinks(snapshot)));
             for (Map.Entry<String, Long> lun : request.lunBytes().entrySet()) {
                 Path file = Path.of(lun.getKey());
                 // If the LUN has grown since the snapshot, extend the restored file to the LUN's current size.
@@ -389,7 +396,7 @@ record RestoreSteps(
             Path staging = staging(live);
             Tree.delete(staging, cancellation);
             Tree.createPrivateDirectory(staging);
-            copier().apply(toStaging(source, staging));
+            copier().apply(toStaging(source, staging), Optional.empty());
             copier().createParents(source, live, to());
             return staging;
         });

@@ -458,4 +458,17 @@ abstract class RestoreContract extends Sandbox {
         assertThat(root.resolve("luns/vm")).doesNotExist();
         assertThat(restore("/luns/vm").undo()).isEmpty();
     }
+
+    @Test
+    void anUndoJoinsTheHardLinksThatCrossTheRestoredDirectory() throws Exception {
+        onVolume("ln data/docs/letter other/letter");
+        snapshot();
+        onVolume("echo new >other/letter; ln other/file data/docs/added");
+        String now = dump();
+
+        restore("/data/docs");
+        assertThat(onVolume("cat data/docs/* other/letter")).isEqualTo("old\nnew\n");
+        undo("/data/docs");
+        assertThat(dump()).isEqualTo(now);
+    }
 }

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
@@ -27,7 +26,7 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
     private static final int REPORT_EVERY = 1000;
 
     /** Makes the target equal to the source. */
-    public void apply(Changes changes) throws IOException, HostException {
+    public void apply(Changes changes, Optional<SavedLinks> links) throws IOException, HostException {
         Selection selection = changes.selection;
         // Deletions come first, to free their space.
         changes.forEach(change -> {
@@ -39,7 +38,11 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
                 Tree.delete(selection.target().at(change.path()), changes.cancellation);
             }
         });
-        copy(changes, selection, Changes.Change::inSource);
+        copy(
+                changes,
+                selection,
+                change -> change.inSource()
+                        && !(links.isPresent() && links.get().link(selection.target(), change.path())));
     }
 
     /**
@@ -76,8 +79,11 @@ public record TreeCopy(Exec exec, boolean owners, Call call) {
         copyAttributes(live.root(), files.root());
     }
 
-    private void copy(Changes changes, Selection selection, Predicate<Changes.Change> wanted)
-            throws IOException, HostException {
+    private interface Filter {
+        boolean test(Changes.Change change) throws IOException;
+    }
+
+    private void copy(Changes changes, Selection selection, Filter wanted) throws IOException, HostException {
         createParents(selection.source(), selection.target(), selection.scope());
         Path names = Path.of(changes.list + ".names");
         long[] visited = {0};
