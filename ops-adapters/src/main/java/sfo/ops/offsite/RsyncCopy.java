@@ -41,11 +41,11 @@ public record RsyncCopy(Exec exec, Destination at) {
 
     static final String FAKE_SUPER_OPTION = "--remote-option=--fake-super";
 
-    /** The directories in which rsync collects delayed updates. */
-    private static final String DELAYED = ".~tmp~/";
+    /** Leaves out the directories in which the rsync of a copy without states collected delayed updates. */
+    public static final String WITHOUT_DELAYED = "--exclude=.~tmp~/";
 
     private static final List<String> ONLY_DATA = Stream.concat(
-                    Copying.OWN.stream().map(own -> "/" + own), Stream.of(Copying.LUN_LINKS, DELAYED))
+                    Copying.OWN.stream().map(own -> "/" + own), Stream.of(Copying.LUN_LINKS))
             .map(own -> "--exclude=" + own)
             .toList();
 
@@ -161,7 +161,7 @@ public record RsyncCopy(Exec exec, Destination at) {
 
     private List<String> listing(Call call) throws HostException {
         List<String> options = new ArrayList<>(ONLY_DATA);
-        options.add("--exclude=/lost+found");
+        options.addAll(List.of("--exclude=/lost+found", WITHOUT_DELAYED));
         if (isLocalWithStoredOwners()) {
             options.add("--fake-super");
         }

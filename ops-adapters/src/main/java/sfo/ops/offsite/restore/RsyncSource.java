@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -177,7 +178,7 @@ record RsyncSource(Exec exec, Place place, String location) implements CopySourc
             if (opened.isListed()) {
                 opened.state("").writeTo(directory, target.resumes(), target.cancellation());
             } else {
-                files().download(directory, target.options(), call);
+                downloadUnlisted(directory, target.options(), call);
             }
             for (Volume volume : copy.manifest().group().volumes()) {
                 // If this volume is not part of the restored group, put its secrets on the group's first volume.
@@ -208,11 +209,19 @@ record RsyncSource(Exec exec, Place place, String location) implements CopySourc
                 }
             } else {
                 requireWhole(acceptLoss ? List.of() : check(copy, call).defects());
-                files().download(into, RsyncCopy.onlyBelow(path), call);
+                downloadUnlisted(into, RsyncCopy.onlyBelow(path), call);
             }
             opened.requireUndisturbed(begun);
         } catch (IOException e) {
             throw new HostException("cannot read from " + location + ": " + e, e);
         }
+    }
+
+    private void downloadUnlisted(Path into, List<String> options, Call call) throws HostException {
+        files().download(
+                        into,
+                        Stream.concat(Stream.of(RsyncCopy.WITHOUT_DELAYED), options.stream())
+                                .toList(),
+                        call);
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -16,12 +17,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Sandbox;
 import sfo.ops.api.HostException;
 import sfo.ops.api.SiteCopies;
 import sfo.ops.autoservice.Services;
 import sfo.ops.autoservice.VolumeServices;
 import sfo.ops.exec.Exec;
+import sfo.ops.volume.ZfsDaemon;
 import sfo.ops.volume.fs.MountedVolumes;
 import sfo.ops.volume.fs.Zfs;
 import sfo.protocol.model.AutoService;
@@ -67,9 +70,23 @@ lines=$1; shift
 exit 20
 """;
 
+    /** Ends a ZFS stream early. */
+    private static final String CUT = "bytes=$1; shift; head -c $bytes | \"$@\"; exit 1";
+
+    private List<String> zfsDaemon = List.of();
     private int commandsLeft = -1;
     private int lines;
     private final Exec exec = new Exec(argv -> {
+        // Only the daemon's mount namespace has the clone from which rsync restores.
+        if (!zfsDaemon.isEmpty() && argv.get(0).matches("zfs|zpool|rsync")) {
+            boolean cut = argv.contains("receive") && commandsLeft-- == 0;
+            return Stream.of(
+                            zfsDaemon,
+                            cut ? List.of("sh", "-c", CUT, "sh", "" + 2000 * lines) : List.<String>of(),
+                            argv)
+                    .flatMap(List::stream)
+                    .toList();
+        }
         if (!argv.get(0).equals("rsync") || commandsLeft-- != 0) {
             return argv;
         }
@@ -106,7 +123,11 @@ exit 20
     @ParameterizedTest
     @MethodSource("schedules")
     void everyStateEqualsTheSourceAtItsTime(long seed) throws Exception {
-        AutoService service = createService(seed);
+        runSchedule(seed, createService(seed));
+    }
+
+    private void runSchedule(long seed, AutoService service) throws Exception {
+        boolean zfs = service.syncsTo(Destination.Kind.ZFS);
         GroupDefinition group = Services.DEFINITION.withServices(List.of(service));
         VolumeServices host = new VolumeServices(dir.resolve("run"), exec, place);
         host.adapter().apply(new AutoServices("g1", group.services()), call());
@@ -117,7 +138,9 @@ exit 20
         for (int run = 0; run < RUNS; run++) {
             change(random, run);
             sources.put(Instant.now(), describe("tank"));
-            commandsLeft = run > 0 && run < RUNS - 1 && random.nextBoolean() ? 6 + random.nextInt(6) : -1;
+            commandsLeft = run > 0 && run < RUNS - 1 && random.nextBoolean()
+                    ? (zfs ? random.nextInt(3) : 6 + random.nextInt(6))
+                    : -1;
             lines = 1 + random.nextInt(8);
             boolean disturbed = commandsLeft >= 0;
             try {
@@ -129,12 +152,14 @@ exit 20
             commandsLeft = -1;
             assertRestores(restores.find("g1", service.destination(), call()).get(0), sources);
         }
-        assertThat(sh(
-                        "rsync -rlcni --exclude=/.s* --exclude=/lost+found tank/ vault/copy/$0 | grep '^>' || true",
-                        restores.find("g1", service.destination(), call())
-                                .get(0)
-                                .snapshot()))
-                .isEmpty();
+        if (!zfs) {
+            assertThat(sh(
+                            "rsync -rlcni --exclude=/.s* --exclude=/lost+found tank/ vault/copy/$0 | grep '^>' || true",
+                            restores.find("g1", service.destination(), call())
+                                    .get(0)
+                                    .snapshot()))
+                    .isEmpty();
+        }
         List<SiteCopies.Copy> states = restores.states("g1", service.destination(), call());
         assertThat(states).hasSizeGreaterThanOrEqualTo(seed % 8 == 5 ? 1 : complete);
         for (SiteCopies.Copy state : states) {
@@ -143,12 +168,12 @@ exit 20
     }
 
     private static void sync(VolumeServices host, GroupDefinition group, AutoService service) throws HostException {
-        if (service.syncsTo(Destination.Kind.BTRFS)) {
+        if (service.syncsTo(Destination.Kind.BTRFS) || service.syncsTo(Destination.Kind.ZFS)) {
             host.sendRestorable(
                     group,
                     service,
                     service.snapshotAt(Instant.now()),
-                    host.sent("g1", service, call()).stream().findFirst(),
+                    host.sent("g1", service, call()).stream().max(Comparator.naturalOrder()),
                     call());
         } else {
             host.syncRestorable(group, service, call());
@@ -186,10 +211,26 @@ find data -exec sh -c 'for f; do getfattr -hd -m - "$f" | paste -s; done' sh {} 
         sh("rm -rf restored; mkdir restored");
         CopySource source = state.snapshot().isEmpty()
                 ? new RsyncSource(exec, place, state.location())
-                : new BtrfsSource(exec, state.location());
+                : !zfsDaemon.isEmpty()
+                        ? new ZfsSource(exec, new Zfs(exec, List.of()), state.location())
+                        : new BtrfsSource(exec, state.location());
         source.fetch(state, "data", dir.resolve("restored"), false, () -> {}, call());
         assertThat(describe("restored"))
                 .isEqualTo(sources.floorEntry(state.manifest().takenAt()).getValue());
+    }
+
+    /** The directory data/a is a child dataset, which is received separately. */
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1})
+    void everyZfsStateEqualsTheSourceAtItsTime(long seed) throws Exception {
+        zfsDaemon = ZfsDaemon.start(this, "a").within();
+        sh("truncate -s 128M tank.img vault.img");
+        run(zfsDaemon, "zpool", "create", "-m", dir.resolve("tank"), "g1.tank", dir.resolve("tank.img"));
+        run(zfsDaemon, "zpool", "create", "-m", dir.resolve("vault"), "vault", dir.resolve("vault.img"));
+        run(zfsDaemon, "zfs", "create", "-p", "g1.tank/data/a");
+        sh("mkdir tank/.sfo");
+        runSchedule(
+                seed, Services.of(AutoService.Kind.SYNC, "", "zfs:///vault/copy", false, AutoService.Selection.NONE));
     }
 
     @Test
