@@ -26,6 +26,7 @@ final class ForwardingRoute {
      */
     static final List<String> FORWARDED = List.of(
             "apply",
+            "clients",
             "group set",
             "group add",
             "group remove",
@@ -138,7 +139,7 @@ final class ForwardingRoute {
         }
         boolean onlyVolume =
                 (command.equals("sfo cdp grow") || command.startsWith("sfo snapshot")) && !first.contains("/");
-        return onlyVolume ? group.volume(first).isPresent() : first.split("/", -1)[0].equals(group.name());
+        return (onlyVolume && group.volume(first).isPresent()) || first.split("/", -1)[0].equals(group.name());
     }
 
     /**

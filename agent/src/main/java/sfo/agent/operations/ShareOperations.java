@@ -36,4 +36,7 @@ public interface ShareOperations {
 
     /** Makes the group's NFS server stop waiting for clients to reclaim their state. */
     CompletionStage<Answer> endNfsGrace(String group, Requests.Operator by);
+
+    /** Answers with a list of {@link sfo.protocol.control.ConnectedClient}. Runs on the active appliance. */
+    CompletionStage<Answer> clients(String group);
 }

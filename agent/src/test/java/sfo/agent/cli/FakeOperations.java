@@ -730,6 +730,11 @@ public final class FakeOperations
     }
 
     @Override
+    public CompletionStage<Answer> clients(String group) {
+        return CompletableFuture.completedFuture(Answer.done("", List.of()));
+    }
+
+    @Override
     public CompletionStage<Answer> endNfsGrace(String g, Requests.Operator by) {
         return act("end NFS grace " + g, by);
     }

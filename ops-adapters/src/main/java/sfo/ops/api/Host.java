@@ -10,6 +10,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import sfo.ops.volume.Mirror;
+import sfo.protocol.control.ConnectedClient;
 import sfo.protocol.control.ImageSpace;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
@@ -266,6 +267,11 @@ public interface Host {
      * @param abandoned returns true to end the wait early
      */
     default void drainClients(String group, BooleanSupplier abandoned, Call call) throws HostException {}
+
+    /** The clients of the group's servers on this host. */
+    default List<ConnectedClient> clients(GroupDefinition group, Call call) throws HostException {
+        return List.of();
+    }
 
     /** The initiators that are logged in to the target of a LUN, each with its address if the server reports one. */
     default List<String> initiators(String group, Lun lun, Call call) throws HostException {

@@ -49,6 +49,7 @@ import sfo.ops.iscsi.IscsiServerAdapter;
 import sfo.ops.iscsi.KernelIscsiAdapter;
 import sfo.ops.iscsi.LioModules;
 import sfo.ops.iscsi.ReservationFindings;
+import sfo.ops.network.Connections;
 import sfo.ops.network.Namespace;
 import sfo.ops.network.Network;
 import sfo.ops.network.gate.AddressGate;
@@ -95,6 +96,7 @@ import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.qemu.QemuMirror;
 import sfo.ops.volume.sendreceive.SnapshotMirror;
 import sfo.ops.volume.shared.SharedDisk;
+import sfo.protocol.control.ConnectedClient;
 import sfo.protocol.control.ImageSpace;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views.NicView;
@@ -304,6 +306,20 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public List<String> initiators(String group, Lun lun, Call call) throws HostException {
         return new Initiators(servers).of(group, mountPoint(group, lun.volume()).resolve(lun.path()), call);
+    }
+
+    @Override
+    public List<ConnectedClient> clients(GroupDefinition group, Call call) throws HostException {
+        List<ConnectedClient> nfs = new Connections()
+                .clientsOf(group.name(), 2049).stream()
+                        .map(address -> new ConnectedClient("NFS", address, "", List.of()))
+                        .toList();
+        return Stream.of(
+                        new SmbClients(exec, servers).list(group.name(), call),
+                        nfs,
+                        new Initiators(servers).list(group, call))
+                .flatMap(List::stream)
+                .toList();
     }
 
     @Override

@@ -121,6 +121,17 @@ public final class Connections {
         return now.connections;
     }
 
+    /** The addresses of the hosts that are connected to a port. */
+    public List<String> clientsOf(String group, int port) throws HostException {
+        return of(group).stream()
+                .map(Connection::parse)
+                .filter(connection ->
+                        connection.serverPort() == port && !connection.client().equals(connection.server()))
+                .map(connection -> connection.client().getHostAddress())
+                .distinct()
+                .toList();
+    }
+
     /** The counters of this thread's namespace. */
     static Counters counters() throws IOException, HostException {
         return counters(Files.readAllLines(Path.of("/proc/thread-self/net/snmp")), LinkProbes.received("lo"));

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -21,6 +22,7 @@ import sfo.ops.server.GroupServers;
 import sfo.ops.server.GroupServers.Server;
 import sfo.ops.server.Preload;
 import sfo.ops.server.RunFiles;
+import sfo.protocol.control.ConnectedClient;
 import sfo.protocol.json.Json;
 
 /**
@@ -71,6 +73,28 @@ public final class SmbClients {
 
     private static boolean hasClients(Connections connections, String group) throws HostException {
         return connections.of(group).stream().anyMatch(connection -> connection.endsWith(":" + SmbServerAdapter.PORT));
+    }
+
+    /** The sessions, except those of the agent's own probes. */
+    public List<ConnectedClient> list(String group, Call call) throws HostException {
+        if (!hasClients(new Connections(), group)) {
+            return List.of();
+        }
+        Server server = servers.server(group, "smb");
+        List<Session> sessions = sessions(server, call);
+        Map<Long, SmbAccount> accounts = accounts(server, sessions, call);
+        return sessions.stream()
+                .filter(session -> !session.address().equals("127.0.0.1"))
+                .map(session -> new ConnectedClient(
+                        "SMB",
+                        session.address(),
+                        Optional.ofNullable(accounts.get(session.uid()))
+                                .map(SmbAccount::name)
+                                .orElse(""),
+                        session.shares().stream()
+                                .filter(share -> !share.equals("IPC$"))
+                                .toList()))
+                .toList();
     }
 
     /** Ends the sessions of a local user. Its clients log in again if they still can. */

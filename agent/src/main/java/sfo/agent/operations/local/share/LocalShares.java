@@ -208,6 +208,22 @@ public final class LocalShares implements ShareOperations {
                 definition -> part.host().endNfsGrace(group, Call.within(Duration.ofSeconds(30))));
     }
 
+    @Override
+    public CompletionStage<Answer> clients(String group) {
+        return access.snapshot(group)
+                .thenCompose(known -> part.runner().waiting(() -> {
+                    Optional<Answer> refused = access.notNow(group, known);
+                    return refused.isPresent()
+                            ? refused.get()
+                            : Answer.done(
+                                    "",
+                                    part.host()
+                                            .clients(
+                                                    known.state().definition().orElseThrow(),
+                                                    Call.within(Duration.ofSeconds(15))));
+                }));
+    }
+
     private CompletionStage<Answer> changeUnlessBlocked(
             String group, UnaryOperator<GroupDefinition> change, List<Reason> findings, String done, Operator by) {
         return findings.stream().anyMatch(reason -> reason.weight() == Reason.Weight.BLOCKS)
