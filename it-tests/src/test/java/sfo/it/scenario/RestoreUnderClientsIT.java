@@ -2,7 +2,9 @@ package sfo.it.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Scenario;
@@ -37,6 +39,11 @@ class RestoreUnderClientsIT extends Scenario {
         a.sfo.refused("LUN-IN-USE", "snapshot restore demo/tank monday --lun vm/1 -y");
         a.sfo.refused("LUN-IN-USE", "snapshot restore demo/tank monday --accept-loss -y");
         assertThat(a.sfo.must("target show demo vm").json().path("initiators")).hasSize(1);
+        client.mount(Protocol.SMB, "s");
+        JsonNode connected = b.sfo.must("clients demo").json();
+        assertThat(connected.findValuesAsText("protocol")).containsExactly("SMB", "NFS", "iSCSI");
+        assertThat(Set.copyOf(connected.findValuesAsText("address"))).hasSize(1);
+        assertThat(connected.at("/0/resources/0").asText()).isEqualTo("s");
         assertThat(a.sfo.must("snapshot restore demo/tank monday --path data/letter -y")
                         .json()
                         .at("/body/changes/stops"))
@@ -72,14 +79,19 @@ class RestoreUnderClientsIT extends Scenario {
     }
 
     @Test
-    void aLongRestoreLetsTheOtherSharesOfItsServerContinue() {
+    void aLongRestoreKeepsNfsClientsWaitingAndLetsOtherSmbSharesContinue() {
         serve(localServers().stepFaults());
         a.sfo.must("share create demo other --smb --guest --path other --create-directories");
-        a.sh("cd " + TANK + "; printf 1 | tee data/file other/file");
+        a.sfo.must("share create demo other --nfs --path other");
+        a.sh("cd " + TANK + "; mkdir data/docs; printf 1 | tee data/docs/file other/file");
         a.sfo.must("snapshot create demo/tank monday");
-        a.sh("printf 2 >" + TANK + "/data/file");
+        a.sh("printf 2 >" + TANK + "/data/docs/file");
+        RunningClient program =
+                KernelClient.boot(cluster, 1).mount(Protocol.NFS4, "n").start(Program.APPEND);
+        program.awaitWrite();
+        long since = System.nanoTime();
         a.failStep("restore-copy", "after hang-ms 50000");
-        var restore = a.sfo.begin("snapshot restore demo/tank monday --path data -y");
+        var restore = a.sfo.begin("snapshot restore demo/tank monday --path data/docs -y");
         until("the data is copied", () -> !a.hasStepFault("restore-copy"));
         StockClients clients = StockClients.of(cluster);
         until(
@@ -87,7 +99,10 @@ class RestoreUnderClientsIT extends Scenario {
                 () -> clients.smbError("other", "ls").isEmpty());
         assertThat(restore).isNotDone();
         assertThat(restore.join().exit()).isZero();
-        assertThat(clients.smbRead("s", "file")).isEqualTo("1");
+        assertThat(clients.smbRead("s", "docs/file")).isEqualTo("1");
+        program.awaitWrite();
+        assertThat(program.errors(since)).isEmpty();
+        program.assertNothingLost();
         assertThat(a.log()).doesNotContain("restarting failed resources", ": repair 1 of");
     }
 }

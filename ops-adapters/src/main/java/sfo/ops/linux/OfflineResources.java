@@ -39,7 +39,7 @@ import sfo.protocol.plan.Resource;
 final class OfflineResources {
     private static final List<String> SERVERS = List.of("SmbServer", "NfsServer", "IscsiServer");
 
-    /** How long a restore may keep the other shares of a server waiting. */
+    /** How long a server's other shares wait for a restore, if a longer pause would not spare any client an error. */
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
 
     /** When each server was first seen to have a share that is being restored, as a value of {@code System.nanoTime()}. */
@@ -67,7 +67,8 @@ final class OfflineResources {
 
     /**
      * What to leave out of the server now. A client gets errors from a server that lacks its share, but waits for one that is
-     * not running. So a restore pauses the whole server, unless that would keep other shares waiting for long.
+     * not running. So a restore pauses the whole server. NFS clients wait without limit, so their pause lasts while the restore
+     * runs. SMB clients give up, and a restore that has failed may wait for an operator; the other shares are then served again.
      */
     Set<String> toWithhold(Resource server) throws HostException {
         Set<String> names = new TreeSet<>(faults(server).keySet());
@@ -84,11 +85,21 @@ final class OfflineResources {
             return System.nanoTime();
         });
         if (System.nanoTime() - since < LONGEST_PAUSE.toNanos()
+                || (server instanceof Resource.NfsServer nfs && !hasFailedRestore(nfs.mounts()))
                 || ResourceNames.sharesWithout(shares, names).isEmpty()) {
             shares.forEach(share -> names.add(ResourceNames.of(share)));
             names.add(ResourceNames.serverOf(shares.get(0).protocol()));
         }
         return names;
+    }
+
+    private static boolean hasFailedRestore(Map<String, String> mounts) throws HostException {
+        for (String mount : mounts.values()) {
+            if (new RestoreLog(Path.of(mount)).hasFailed()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     static boolean isPaused(Set<String> withheld) {

@@ -45,6 +45,11 @@ public record RestoreLog(Path root) {
                 : read(current()).filter(state -> !Files.exists(ended().resolve(state.id() + ".json")));
     }
 
+    /** Whether a step of the unfinished restore has failed. */
+    public boolean hasFailed() throws HostException {
+        return unfinished().filter(state -> !state.error().isEmpty()).isPresent();
+    }
+
     /** The resources that must not be served, given their paths within the volume. */
     public Map<String, Reason> offline(Map<String, String> resources) throws HostException {
         Map<String, Reason> offline = new TreeMap<>();

@@ -172,6 +172,11 @@ final class RestoreSnapshot extends SnapshotCommands.OnSnapshot {
                             : plan.saves()
                                     ? "the current data is saved first"
                                     : "impossible: there is no room to save the current data");
+            if (plan.stops().stream().anyMatch(resource -> resource.startsWith("nfs:"))) {
+                table.row(
+                        "Warning",
+                        "the clients of all NFS exports wait until the restore ends; a restore with --to pauses nothing");
+            }
             if (plan.oneFile()) {
                 table.row("Warning", "close the file on every client first");
             } else if (plan.stops().stream().anyMatch(resource -> resource.startsWith("lun:"))) {
