@@ -108,7 +108,11 @@ final class SnapshotSpace {
                 try {
                     warning = catalog.isServed() ? measure(Call.of(tag, Duration.ofHours(1))) : Optional.empty();
                 } catch (IOException | HostException e) {
-                    LOG.debug("Cannot measure the snapshots of {}/{}", catalog.group(), catalog.volume(), e);
+                    LOG.warn(
+                            "Cannot measure the snapshots of {}/{}: {}",
+                            catalog.group(),
+                            catalog.volume(),
+                            e.toString());
                 } finally {
                     due = System.nanoTime()
                             + Math.max(

@@ -171,12 +171,10 @@ public final class StorageLayers {
             degraded.add(new Flaw("the ZFS pool " + pool + " is degraded", "zpool status " + ShellWord.of(pool)));
         }
         Exec.Output devices = zfs.run(call, "zpool", "status", "-P", pool);
-        if (!devices.ok()) {
-            // zfs-fuse has no -P. It prints whole paths, but leaves out "/dev/".
-            devices = zfs.run(call, "zpool", "status", pool);
-        }
+        // zfs-fuse has no -P. It prints whole paths, but leaves out "/dev/".
+        String status = devices.ok() ? devices.out() : zfs.need(call, "zpool", "status", pool);
         for (String device : POOL_DEVICE
-                .matcher(devices.ok() ? devices.out() : "")
+                .matcher(status)
                 .results()
                 .map(match -> match.group(1))
                 .toList()) {
