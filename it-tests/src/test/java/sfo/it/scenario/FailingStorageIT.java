@@ -73,7 +73,8 @@ class FailingStorageIT extends Scenario {
         for (RunningClient program : programs) {
             program.awaitWrite();
             System.out.println(program.report(since));
-            assertThat(program.errors(since)).isEmpty();
+            // As in a failover, the replica can have a file whose creation got no reply, and which the client repeats.
+            assertThat(program.errors(since)).hasSizeLessThan(2).allMatch(error -> error.contains("File exists"));
             program.assertNothingLost();
         }
         // The handover resets the connection, so a request in flight can fail. The client must never see the disk's own
