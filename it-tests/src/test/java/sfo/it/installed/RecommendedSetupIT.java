@@ -22,6 +22,7 @@ import sfo.it.cluster.client.KernelClient;
 import sfo.it.cluster.client.Pings;
 import sfo.it.cluster.client.Program;
 import sfo.it.cluster.client.Protocol;
+import sfo.it.cluster.client.StockClients;
 import sfo.it.cluster.installed.ChatService;
 import sfo.it.cluster.installed.InstalledCluster;
 import sfo.it.cluster.installed.InstalledNode;
@@ -93,6 +94,10 @@ class RecommendedSetupIT extends Scenario {
         page.runThrough("sfo check", cluster, client);
         assertThat(page.steps()).as("steps that did not run").isEmpty();
 
+        a.sfo.must("auto run g1 daily");
+        assertThat(StockClients.of(cluster).smb("docs", "allinfo hello").out())
+                .as("Previous Versions")
+                .contains("@GMT-");
         assertThat(a.sh("cat /proc/drbd")).contains("ro:Primary/Secondary");
         assertThat(a.sh("wg show all endpoints")).contains(b.address() + ":10809");
         assertThat(a.sh("ip netns exec sfo-g1 nft list tables")).contains("netdev lease_");

@@ -69,6 +69,16 @@ class RestoredMachineIT extends Scenario {
     @Test
     void aRestoredWitnessDoesNotElectAnOutdatedStandby() {
         serve(on(Engine.BUILTIN).automatic());
+        restoresTheWitness();
+    }
+
+    @Test
+    void aRestoredWitnessOnDrbd() {
+        serveDrbdWithAWitness();
+        restoresTheWitness();
+    }
+
+    private void restoresTheWitness() {
         Node witness = cluster.node(Cluster.WITNESS);
         awaitProtected(a);
         writeOn(a, witness);
@@ -108,12 +118,16 @@ class RestoredMachineIT extends Scenario {
 
     @Test
     void withAWitnessOnDrbd() {
+        serveDrbdWithAWitness();
+        restoresAfterASitePowerCut();
+    }
+
+    private void serveDrbdWithAWitness() {
         serve(on(Engine.DRBD)
                 .nodes("a", "b", Cluster.WITNESS)
                 .tools("fence_dummy")
                 .beforeStart(FenceDevices::install));
         a.sfo.must("group set demo --auto-failover on");
-        restoresAfterASitePowerCut();
     }
 
     @ParameterizedTest

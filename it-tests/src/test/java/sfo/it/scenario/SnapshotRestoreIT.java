@@ -138,6 +138,17 @@ class SnapshotRestoreIT extends Scenario {
         cluster.awaitMirrors(a, b);
         snapshotAndDamage();
         moveRestoreAndUndo();
+        b.sh("printf 3 >" + TANK + "/data/file");
+        b.sfo.must("snapshot create demo/tank tuesday");
+        b.sh("printf 4 >" + TANK + "/data/file");
+        cluster.failBack(b);
+        assertThat(b.sfo.must("snapshot restore demo/tank tuesday --path data/file -y")
+                        .json()
+                        .at("/body/changes/stops"))
+                .isEmpty();
+        assertThat(clients().nfsRead("n", "file")).isEqualTo("3");
+        a.sfo.whenReady("move demo --to b");
+
         client().spawn("qemu-io -f raw -c 'sleep 600000' iscsi://" + ADDRESS + "/" + IscsiTarget.iqn("demo", "vm")
                 + "/1");
         until(
@@ -165,7 +176,7 @@ class SnapshotRestoreIT extends Scenario {
         assertThat(clients().nfsRead("n", "file")).isEqualTo("1");
         b.sh("install -d -o 77 " + TANK + "/data/keep");
         b.sfo.must("snapshot restore demo monday -y --path data/file --path luns --to data/keep");
-        b.sfo.must("snapshot restore demo monday -y --path data/file --to data/keep/new/x");
+        a.sfo.must("snapshot restore demo monday -y --path data/file --to data/keep/new/x");
         assertThat(b.sh("cd " + TANK + "/data/keep; cat file; ls luns; stat -c %u new"))
                 .isEqualTo("1vm-1\n77\n");
         JsonNode list = a.sfo.must("snapshot list").json();
