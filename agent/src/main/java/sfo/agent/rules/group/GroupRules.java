@@ -162,6 +162,15 @@ public final class GroupRules {
                 .allMatch(m -> group.isSpare(beat.from()) && m.claim().generation() < group.generation());
     }
 
+    /** Whether the sender knows the stored claim and definition, has no resources up, and has no writes of its own. */
+    public static boolean leavesNothingBehind(GroupState state, Beat beat) {
+        return beat.standingBy()
+                && beat.claim().equals(state.claim())
+                && beat.definitionVersion() <= state.version()
+                && toldOfEveryVolume(state, beat)
+                && hasNothingAlone(state.definition().orElseThrow(), beat);
+    }
+
     /** The id of the claim offered to {@code to}. It is the same after a restart, because mirrors may have recorded it. */
     public static String offerId(String saga, String to) {
         return UUID.nameUUIDFromBytes((saga + "/" + to).getBytes(StandardCharsets.UTF_8))
