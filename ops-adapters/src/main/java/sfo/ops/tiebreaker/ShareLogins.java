@@ -18,8 +18,7 @@ import sfo.protocol.peer.TiebreakerRequest.Login;
 
 /** Reads and stores the credentials of tie-breakers, in the format of mount.cifs and smbclient. No error quotes them. */
 public record ShareLogins(Path directory) {
-    private static final Pattern LINE =
-            Pattern.compile("(?is)\\s*(user(?:name)?|pass(?:word)?|dom(?:ain)?)(?:=|\\s+=\\s*)(.*)");
+    private static final Pattern LINE = Pattern.compile("(?is)\\s*(user(?:name)?|pass(?:word)?|dom(?:ain)?)\\s*=(.*)");
     private static final String EXPECTED =
             "expected the lines username=NAME and password=SECRET, and optionally domain=NAME";
 
@@ -30,13 +29,16 @@ public record ShareLogins(Path directory) {
             String line = lines.get(number).replace("\uFEFF", "");
             Matcher entry = LINE.matcher(line);
             boolean valid = entry.matches()
-                    ? values.put(entry.group(1).toLowerCase(Locale.ROOT).charAt(0), entry.group(2)) == null
+                    ? values.put(
+                                    entry.group(1).toLowerCase(Locale.ROOT).charAt(0),
+                                    entry.group(2).strip())
+                            == null
                     : line.isBlank() || line.strip().startsWith("#");
             if (!valid) {
                 throw new HostException(file + ", line " + (number + 1) + ": " + EXPECTED + ", each once");
             }
         }
-        String user = values.getOrDefault('u', "").strip();
+        String user = values.getOrDefault('u', "");
         String password = values.getOrDefault('p', "");
         if (user.isEmpty() || password.isEmpty()) {
             throw new HostException(file + ": " + EXPECTED);
@@ -44,7 +46,7 @@ public record ShareLogins(Path directory) {
         int separator = user.indexOf('\\');
         return new Login(
                 user.substring(separator + 1),
-                separator < 0 ? values.getOrDefault('d', "").strip() : user.substring(0, separator),
+                separator < 0 ? values.getOrDefault('d', "") : user.substring(0, separator),
                 password);
     }
 

@@ -27,7 +27,7 @@ class ShareLoginsTest {
             strings = {
                 "username=sfo\npassword=s3 =#\u00e4\ndomain=HOME\n",
                 "\uFEFF# The NAS\r\n\r\nUsername = sfo \r\nDomain = HOME\r\nPassword = s3 =#\u00e4",
-                "user=HOME\\sfo\npass=s3 =#\u00e4\n"
+                "user=HOME\\sfo\npass=s3 =#\u00e4 \n"
             })
     void readsTheFilesOfMountAndSmbclient(String text) throws Exception {
         assertThat(read(text)).isEqualTo(new Login("sfo", "HOME", "s3 =#\u00e4"));
@@ -44,7 +44,7 @@ class ShareLoginsTest {
     void keepsALoginUntilItIsForgotten() throws Exception {
         ShareLogins logins = new ShareLogins(directory.resolve("logins"));
         Tiebreaker share = Tiebreaker.parse("//nas/sfo", "1", false);
-        Login login = new Login("sfo", "", " hunter2 ");
+        Login login = new Login("sfo", "", "hunter2");
         logins.store(share, login);
         assertThat(logins.find(share)).contains(login);
         assertThat(login.toString()).doesNotContain("hunter2");
