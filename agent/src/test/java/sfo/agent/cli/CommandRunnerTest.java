@@ -818,6 +818,7 @@ class CommandRunnerTest {
             Map.entry("service remove", "g1 db"),
             Map.entry("alert list", ""),
             Map.entry("alert test", ""),
+            Map.entry("clients", "g1"),
             Map.entry("cdp grow", "tank --size +1G"),
             Map.entry("target grow", "g1 vm --lun 1 --size +1G"),
             Map.entry("target resolve", "g1 vm --lun 1 --use restored"),
