@@ -119,7 +119,7 @@ final class SimulatedShare {
     }
 
     private long delay(Participant member) {
-        return 1 + world.randomInt(has(member, Fault.SLOW) ? 6_000 : 20);
+        return 1L + world.randomInt(has(member, Fault.SLOW) ? 6_000 : 20);
     }
 
     /** TCP repeats a request until it gets through or times out. */
