@@ -218,8 +218,8 @@ final class Saga {
     }
 
     /**
-     * Simulates the agent's periodic probe, which here covers only the failover interface. Repairs the interface and
-     * reports the saga's state.
+     * Simulates the agent's periodic probe, which here covers only the failover interface and the units that it waits
+     * for. Repairs them and reports the saga's state.
      */
     void probe() {
         if (repairing
@@ -234,7 +234,10 @@ final class Saga {
                 .toList();
         if (!missing.isEmpty() && !released) {
             repairing = true;
-            repair(new ArrayDeque<>(RepairRules.inRepairOrder(missing, state.plan())));
+            List<Step> broken = state.plan().steps().stream()
+                    .filter(step -> missing.contains(step) || participant.host.units.isStopped(step.resource()))
+                    .toList();
+            repair(new ArrayDeque<>(RepairRules.inRepairOrder(broken, state.plan())));
         }
         participant.served(id, state);
     }

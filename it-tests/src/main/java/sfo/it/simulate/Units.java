@@ -50,6 +50,10 @@ final class Units {
         }
     }
 
+    boolean isStopped(Resource resource) {
+        return resource instanceof Resource.SystemdUnit wanted && !running.contains(wanted.unit());
+    }
+
     void powerCut() {
         running.clear();
         namespace = false;
