@@ -129,8 +129,8 @@ public final class GroupRules {
                 && beat.claim().equals(highest)
                 // A newer definition must be fetched first.
                 && beat.definitionVersion() <= state.version()
-                // The peer must be standing by: it may know the claim and still be releasing the group.
-                && beat.standingBy()
+                // The peer may know the claim and still be releasing the group.
+                && hasStoppedServing(state, beat)
                 && !beat.abstains()
                 && toldOfEveryVolume(state, beat)
                 && agreed >= confirming(state)) {
@@ -160,6 +160,11 @@ public final class GroupRules {
         return beat.mirrors().stream()
                 .filter(m -> m.sync() == Sync.SOLO)
                 .allMatch(m -> group.isSpare(beat.from()) && m.claim().generation() < group.generation());
+    }
+
+    /** Whether no client can reach the sender. */
+    public static boolean hasStoppedServing(GroupState state, Beat beat) {
+        return beat.standingBy() || TiebreakerRules.hasCeded(state, beat.from(), beat.claim());
     }
 
     /** Whether the sender knows the stored claim and definition, has no resources up, and has no writes of its own. */

@@ -1,5 +1,6 @@
 package sfo.agent.rules.group;
 
+import sfo.protocol.model.Claim;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Terms;
 
@@ -24,5 +25,15 @@ public final class TiebreakerRules {
                 && !LeaseRules.isBound(journal)
                 && !journal.abstains()
                 && journal.conflict().isEmpty();
+    }
+
+    /**
+     * Whether this member of a pair with a tie-breaker has ceded the claim. It did so only after no client could reach it.
+     * It therefore confirms the claim even if a hung disk keeps it from standing by, because no other voter could.
+     */
+    public static boolean hasCeded(GroupState journal, String member, Claim claim) {
+        return claim.isCeded()
+                && !claim.appliance().equals(member)
+                && journal.definition().filter(TiebreakerRules::isInForce).isPresent();
     }
 }

@@ -311,13 +311,14 @@ public final class LeaseMachine {
 
     /**
      * Whether our heartbeats may renew the owner's lease. They must not while this voter still has the group's
-     * resources, or while another appliance's lease may still be valid.
+     * resources and may serve them, or while another appliance's lease may still be valid.
      */
     public boolean mayConfirm() {
         String active = context.claim().appliance();
         return context.ownsClaim()
                 || longest().isEmpty()
-                || (context.servesNothing()
+                || ((context.servesNothing()
+                                || TiebreakerRules.hasCeded(context.journal(), context.self(), context.claim()))
                         && extensions.delay(active).isZero()
                         && memory.activeHeardAt().entrySet().stream()
                                 .filter(heard ->
