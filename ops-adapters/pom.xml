@@ -31,10 +31,6 @@
       <artifactId>jna</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.hierynomus</groupId>
-      <artifactId>smbj</artifactId>
-    </dependency>
-    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>

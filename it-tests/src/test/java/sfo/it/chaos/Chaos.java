@@ -19,9 +19,7 @@ public final class Chaos {
     /** What stops the former active appliance. */
     enum Fencing {
         LEASE,
-        DEVICE,
-        /** The lease, with an SMB share in place of the witness. */
-        TIEBREAKER
+        DEVICE
     }
 
     private Chaos() {}
@@ -41,7 +39,7 @@ public final class Chaos {
         System.exit(checker.violations().isEmpty() ? 0 : 1);
     }
 
-    /** Two members and a third vote. Fence devices require appliances that run as virtual machines. */
+    /** Two members and a witness. Fence devices require appliances that run as virtual machines. */
     static ClusterSpec spec(Engine engine, Fencing fencing) {
         ClusterSpec spec = ClusterSpec.needing(Need.REAL_SERVERS)
                 .tools("tcpdump", "tgtd", "gcc")
@@ -51,7 +49,6 @@ public final class Chaos {
                 .volume("--size 256M");
         return switch (fencing) {
             case LEASE -> spec.group("--lease 5").beforeStart(LeaseModules::install);
-            case TIEBREAKER -> spec.nodes("a", "b").beforeStart(LeaseModules::install);
             case DEVICE -> spec.tools("fence_dummy").beforeStart(FenceDevices::install);
         };
     }

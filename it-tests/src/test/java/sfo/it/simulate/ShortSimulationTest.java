@@ -17,8 +17,7 @@ class ShortSimulationTest {
                 World.FIRST_INTERRUPTED,
                 World.FIRST_WITH_HEALTH_FAULTS,
                 World.FIRST_WITH_ADMINISTRATOR,
-                World.FIRST_WITH_ORDERLY_STOPS,
-                World.FIRST_WITH_TIEBREAKER
+                World.FIRST_WITH_ORDERLY_STOPS
             })
     void theInvariantsHold(long firstSeed) {
         assertThat(Simulation.search(new Rules(), firstSeed, 5, new Tally()).flatMap(Simulation.Result::violation))

@@ -111,7 +111,6 @@ class GoldenTest {
                                 StoredRenewals.samples(),
                                 StoredDrbd.samples(),
                                 StoredProgress.samples(),
-                                StoredTiebreaker.samples(),
                                 StoredProtection.samples())
                         .flatMap(named -> named.entrySet().stream())
                         .map(e -> new Object[] {e.getKey(), e.getValue()}));

@@ -46,8 +46,7 @@ final class StoredProgress {
                         List.of(),
                         List.of(),
                         false,
-                        Optional.of(report),
-                        Optional.empty()),
+                        Optional.of(report)),
                 "mirror-message.open-target.branch",
                 new MirrorMessage.OpenTarget(
                         "a",

@@ -157,7 +157,8 @@ public final class NewSite {
                         .filter(name -> appliances.contains(name) && !chosen.contains(name))
                         .toList()
                 : witnesses;
-        boolean quorum = chosen.size() + voters.size() >= (old.terms().hasThirdVote() ? 3 : 2);
+        boolean quorum =
+                chosen.size() + voters.size() >= Math.min(3, old.voters().size());
         return new Entry()
                 .put("members", chosen)
                 .put("home", self)

@@ -90,7 +90,6 @@ final class Heartbeats {
             m.lease.onReleased(from);
         }
         m.lease.renew();
-        m.tiebreaker.onHeartbeat(beat, m.giver.isGiving());
         m.change.onHeartbeat(beat);
         m.replicas.stopAnnounced();
         m.stop.onHeartbeat(beat);
@@ -243,7 +242,6 @@ final class Heartbeats {
                 m.extensions.announced(),
                 m.extensions.ended(),
                 m.stop.announcesShutdown(),
-                m.progress.report(),
-                m.tiebreaker.ticket());
+                m.progress.report());
     }
 }

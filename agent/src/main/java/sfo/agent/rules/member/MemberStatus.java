@@ -36,20 +36,18 @@ public final class MemberStatus {
     public static GroupViews.Known known(
             Member me, GroupState journal, Memory memory, Moment now, Optional<SagaState> saga) {
         Map<String, Beat> heartbeats = memory.liveness().heartbeats();
-        Machines machines = new Machines(me, journal, memory, now, (m, signal) -> {});
         return new GroupViews.Known(
                 journal,
                 GroupRules.standing(journal, me.self(), me.boot()),
                 memory.replicas().states(),
                 List.copyOf(heartbeats.keySet()),
-                machines.health.brokenResources(),
+                new Machines(me, journal, memory, now, (m, signal) -> {}).health.brokenResources(),
                 saga,
                 waitsFor(me, journal, memory, now.nanos()),
                 heartbeats.values().stream().collect(Collectors.toMap(Beat::from, Beat::mirrors)),
                 Stream.of(
                                 automaticFailover(me, journal, memory).stream(),
-                                machines.extensions.warning().stream(),
-                                machines.tiebreaker.warning(memory.replicas().states()).stream(),
+                                new Machines(me, journal, memory, now, (m, signal) -> {}).extensions.warning().stream(),
                                 Stream.of(journal.overruled())
                                         .filter(settings -> !settings.isEmpty())
                                         .map(settings -> ChangeReplication.overruled(me.group(), me.self(), settings)))

@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import sfo.agent.rules.group.GroupRules;
-import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.health.Ladder;
 import sfo.agent.rules.health.OutdatedCopies;
 import sfo.agent.rules.member.core.Answers;
@@ -24,7 +23,6 @@ import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.replication.ReplicaVote;
-import sfo.agent.rules.member.tiebreaker.TiebreakerMachine;
 import sfo.agent.rules.readiness.VoteRules;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaState;
@@ -62,7 +60,6 @@ public final class ResumeMachine {
     private final LocalReplicas replicas;
     private final ReplicaVote vote;
     private final LeaseMachine lease;
-    private final TiebreakerMachine tiebreaker;
     private final HealthMachine health;
     private final Claims claims;
     private final ElectionMachine election;
@@ -75,7 +72,6 @@ public final class ResumeMachine {
             LocalReplicas replicas,
             ReplicaVote vote,
             LeaseMachine lease,
-            TiebreakerMachine tiebreaker,
             HealthMachine health,
             Claims claims,
             ElectionMachine election,
@@ -86,7 +82,6 @@ public final class ResumeMachine {
         this.replicas = replicas;
         this.vote = vote;
         this.lease = lease;
-        this.tiebreaker = tiebreaker;
         this.health = health;
         this.claims = claims;
         this.election = election;
@@ -98,11 +93,6 @@ public final class ResumeMachine {
     }
 
     public void poll() {
-        if (tiebreaker.hasWon()
-                && context.standing() == Standing.UNCONFIRMED
-                && context.now().storable()) {
-            onConfirmed("the tie-breaker confirmed the claim");
-        }
         operation.stage(ResumeState.class).ifPresent(state -> POLL.accept(this, state));
     }
 
@@ -232,9 +222,7 @@ public final class ResumeMachine {
         long recorded = replicas.highestGeneration();
         long offered =
                 Math.max(context.claim().generation(), context.definition().generation()) + 1;
-        if (recorded > context.claim().generation() && tiebreaker.hasWon()) {
-            claims.store(claims.next(recorded), why);
-        } else if (recorded > context.claim().generation() && (lease.isBound() || recorded == offered)) {
+        if (recorded > context.claim().generation() && (lease.isBound() || recorded == offered)) {
             // A volume has recorded the claim of a handover offer. The voters must grant a higher claim before the
             // group can resume.
             election.requestVotes(
