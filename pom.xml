@@ -189,6 +189,23 @@
         <artifactId>bcpkix-jdk18on</artifactId>
         <version>1.87</version>
       </dependency>
+      <!-- The SMB client for the tie-breaker (Apache-2.0) -->
+      <dependency>
+        <groupId>com.hierynomus</groupId>
+        <artifactId>smbj</artifactId>
+        <version>0.14.0</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcprov-jdk18on</artifactId>
+        <version>1.87</version>
+      </dependency>
+      <dependency>
+        <groupId>net.engio</groupId>
+        <artifactId>mbassador</artifactId>
+        <version>1.3.0</version>
+        <scope>compile</scope>
+      </dependency>
       <!-- Command line: parsing, help, rendering, in the agent (Apache-2.0) -->
       <dependency>
         <groupId>info.picocli</groupId>

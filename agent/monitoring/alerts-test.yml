@@ -323,6 +323,8 @@ tests:
     input_series:
       - series: 'sfo_drill_success{appliance="b", group="files"}'
         values: 1 0
+      - series: 'sfo_auto_failover_unavailable{appliance="b", group="files"}'
+        values: 1 1
       - series: 'sfo_auto_failover_stopped{appliance="b", group="files"}'
         values: 0 1
       - series: 'sfo_raid_degraded{appliance="b", group="files", volume="tank"}'
@@ -344,6 +346,14 @@ tests:
             exp_annotations:
               summary: "The last drill of group files on b failed"
               description: "On b, run: sfo drill files"
+      - {alertname: SfoAutoFailoverUnavailable, eval_time: 0m, exp_alerts: []}
+      - alertname: SfoAutoFailoverUnavailable
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, appliance: b, group: files}
+            exp_annotations:
+              summary: "Automatic failover of group files is unavailable"
+              description: "On b, run: sfo status files"
       - {alertname: SfoAutoFailoverStopped, eval_time: 0m, exp_alerts: []}
       - alertname: SfoAutoFailoverStopped
         eval_time: 1m

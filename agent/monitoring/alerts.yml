@@ -167,6 +167,15 @@ groups:
           summary: "Automatic failover of group {{ $labels.group }} has stopped"
           description: "On {{ $labels.appliance }}, run: sfo status {{ $labels.group }}"
 
+      - alert: SfoAutoFailoverUnavailable
+        expr: sfo_auto_failover_unavailable == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Automatic failover of group {{ $labels.group }} is unavailable"
+          description: "On {{ $labels.appliance }}, run: sfo status {{ $labels.group }}"
+
       - alert: SfoOperationFailed
         expr: sfo_operation_success == 0 and time() - sfo_operation_end_timestamp_seconds < 3600
         labels:

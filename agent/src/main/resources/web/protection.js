@@ -17,7 +17,8 @@ export function protectionCard({ definition, active, reasons, drill, servedHere 
   const offline = unit => reasons.some(reason => reason.code === 'RESOURCE-OFFLINE' && reason.resource === `unit:${unit}`);
   return card('Protection', null, h('ul.rows', {},
     spares.length > 0 && row('Standby', 'neutral', holders.find(member => member !== active) ?? 'None', `Spares: ${spares.join(', ')}`),
-    stopped ? row('Automatic failover', 'critical', 'Stopped', stopped.text)
+    definition.tiebreaker && row('Tie-breaker', 'neutral', `//${definition.tiebreaker.host}/${definition.tiebreaker.share}`),
+    stopped ? row('Automatic failover', 'critical', stopped.code === 'AUTO-FAILOVER-STOPPED' ? 'Stopped' : 'Unavailable', stopped.text)
       : row('Automatic failover', 'neutral', definition.autoFailover ? 'On' : 'Off'),
     drill ? row('Drill', drill.outcome === 'PASSED' ? 'ok' : 'warning', words(drill.outcome), `${ago(drill.started, now)} on ${drill.appliance}`)
       : row('Drill', 'neutral', definition.drills ? 'Scheduled' : 'Not scheduled', definition.drills && `Runs on the standby at ${definition.drills.schedule}`),

@@ -48,6 +48,8 @@ public final class LogLines extends ContextAwareBase implements Configurator {
         root.setLevel(Level.WARN);
         root.addAppender(stderr);
         level(context, "sfo", "SFO_LOG", Level.INFO);
+        // The tie-breaker reports each fault once. Its library would repeat it at every attempt.
+        context.getLogger("com.hierynomus").setLevel(Level.OFF);
         level(context, "akka", "SFO_LOG_AKKA", Level.WARN);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }

@@ -306,8 +306,8 @@ final class RestoreCommand extends Subcommand {
                 .filter(lease -> now.lease().isEmpty())
                 .ifPresent(lease -> warnings.add(ReasonCode.COPY_OMITS.warns(
                         "the isolation lease was not restored",
-                        "when the group has three voters, run: sfo group set " + group + " --lease "
-                                + lease.seconds())));
+                        "when the group has three voters, or together with --tiebreaker, run: sfo group set " + group
+                                + " --lease " + lease.seconds())));
         GroupSetting.changedIn(copied).stream()
                 .filter(setting ->
                         setting.hasPreconditions() && !setting.valueIn(copied).equals(setting.valueIn(now)))

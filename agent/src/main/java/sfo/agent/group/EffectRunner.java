@@ -31,6 +31,7 @@ import sfo.agent.rules.readiness.LivenessRules;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.readiness.ReleaseRules;
 import sfo.agent.rules.readiness.Verdict;
+import sfo.agent.tiebreaker.ShareKeeper;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.control.Views.EvidenceView;
@@ -95,6 +96,9 @@ final class EffectRunner {
                     MemberEffect.ExpectHeartbeat.class,
                     (r, e) -> r.timer.accept(new Input.HeartbeatMissed(e.appliance()), Duration.ofMillis(e.millis())))
             .on(MemberEffect.WakeIn.class, (r, e) -> r.timer.accept(new Input.Wake(), Duration.ofMillis(e.millis())))
+            .on(MemberEffect.WatchShare.class, (r, e) -> r.share.watch(e.group()))
+            .on(MemberEffect.TryToken.class, (r, e) -> r.share.attempt(e))
+            .on(MemberEffect.RemoveTokens.class, (r, e) -> r.share.remove(e))
             .on(MemberEffect.Warn.class, (r, e) -> log.warn("{}", e.text()))
             .complete();
 
@@ -109,6 +113,7 @@ final class EffectRunner {
     private final Assessor assessor;
     private final HealthPoller health;
     private final ProgressKeeper progress;
+    private final ShareKeeper share;
 
     /** The newest lease renewal that is waiting to run. Renewals synchronize on this field to stay in order. */
     private final AtomicReference<MemberEffect.@Nullable PassUntil> renewal = new AtomicReference<>();
@@ -139,6 +144,11 @@ final class EffectRunner {
         this.comesIn = comesIn;
         this.assessor = new Assessor(around);
         this.health = new HealthPoller(around, comesIn);
+        this.share = new ShareKeeper(around.tiebreakers(), comesIn);
+    }
+
+    void onStopped() {
+        share.close();
     }
 
     void carryOut(MemberEffect effect) {

@@ -11,6 +11,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import sfo.agent.failover.StepRunner;
 import sfo.agent.rules.readiness.PeerResponse;
+import sfo.agent.tiebreaker.Tiebreakers;
 import sfo.config.load.Settings;
 import sfo.ops.api.Host;
 import sfo.protocol.model.Inventory;
@@ -38,7 +39,8 @@ public record GroupEnvironment(
         BiConsumer<Hello.GroupClaim, Boolean> known,
         Supplier<Map<Path, Instant>> expiries,
         Reserve reserve,
-        ReplicaChecksums checksums) {
+        ReplicaChecksums checksums,
+        Tiebreakers tiebreakers) {
 
     public interface Reserve {
         /** Frees the reserved space if the disk is full. */

@@ -167,6 +167,7 @@ public final class GroupMember extends EventSourcedBehavior<GroupMember.Command,
                 .onSignal(PostStop.instance(), state -> {
                     answerLostDecision();
                     carryOut(state, decide(state, new Input.Stopped()));
+                    effects.onStopped();
                 })
                 .build();
     }

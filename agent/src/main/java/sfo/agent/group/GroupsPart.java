@@ -14,6 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +31,7 @@ import sfo.agent.rules.member.core.Stopping;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
+import sfo.agent.tiebreaker.Tiebreakers;
 import sfo.ops.api.Call;
 import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
@@ -53,6 +55,7 @@ public final class GroupsPart implements Part {
     private final Map<String, Boolean> open = new ConcurrentHashMap<>();
     private final Consumer<HelloWatch.Sighting> sightings = this::sighted;
     private volatile @Nullable Detour detour;
+    private volatile @Nullable Tiebreakers tiebreakers;
     private volatile @Nullable ReplicaChecksums checksums;
     private volatile @Nullable ActorRef<Object> groups;
     private volatile @Nullable ActorRef<Backups.Command> backups;
@@ -94,6 +97,10 @@ public final class GroupsPart implements Part {
         return runner;
     }
 
+    public Tiebreakers tiebreakers() {
+        return requireStarted(tiebreakers);
+    }
+
     public ReplicaChecksums checksums() {
         return requireStarted(checksums);
     }
@@ -119,12 +126,15 @@ public final class GroupsPart implements Part {
     public void open(AgentContext agent) {
         Detour opened = new Detour(agent.settings(), agent.helloClient(), agent::system);
         detour = opened;
+        tiebreakers = new Tiebreakers(agent::settings, agent::helloClient);
         checksums = new ReplicaChecksums(agent.settings().appliance(), new ToPeers(agent, opened)::tell);
     }
 
     @Override
     public List<PeerEndpoint<?>> endpoints() {
-        return List.of(requireStarted(detour).endpoint(this::relayed));
+        return Stream.concat(
+                        Stream.of(requireStarted(detour).endpoint(this::relayed)), tiebreakers().endpoints().stream())
+                .toList();
     }
 
     private void relayed(PeerMessage message) {
@@ -149,7 +159,8 @@ public final class GroupsPart implements Part {
                 this::known,
                 agent.credentials()::expiries,
                 agent::makeRoom,
-                checksums());
+                checksums(),
+                tiebreakers());
         groups = context.spawn(Groups.create(around), Groups.NAME);
         // Avoid adding the listener twice: an earlier actor system may have registered it.
         agent.hellos().remove(sightings);

@@ -1,8 +1,10 @@
 package sfo.agent.operations;
 
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import sfo.agent.rules.definition.GroupSetting;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
@@ -10,6 +12,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
+import sfo.protocol.peer.TiebreakerRequest.Login;
 
 /** Creates, changes and destroys groups. */
 public interface GroupOperations {
@@ -49,4 +52,11 @@ public interface GroupOperations {
 
     /** Stops discovering storage that matches the pattern. */
     CompletionStage<Answer> forgetPattern(String group, String pattern, Requests.Operator by);
+
+    /**
+     * Tests the group's new tie-breaker from every member. If it passes, stores its credentials and makes the change that
+     * introduces it.
+     */
+    CompletionStage<Answer> withTiebreaker(
+            GroupDefinition group, Optional<Login> login, Supplier<CompletionStage<Answer>> change);
 }

@@ -23,6 +23,8 @@ enum Metric {
     FAILOVER_REASONS("The number of readiness findings with this reason code", "group", "code", "weight"),
     AUTO_FAILOVER_ENABLED("1 if automatic failover is turned on", "group"),
     AUTO_FAILOVER_STOPPED("1 if automatic failover is turned on but has stopped itself", "group"),
+    AUTO_FAILOVER_UNAVAILABLE(
+            "1 if no automatic failover can start, for lack of the tie-breaker or of the replica vote", "group"),
     DRILL_SUCCESS("1 if the last drill on this standby passed", "group"),
     DRILL_TIMESTAMP_SECONDS("When the last drill on this standby began", "group"),
     DRILL_DURATION_SECONDS("How long the last drill on this standby took", "group"),

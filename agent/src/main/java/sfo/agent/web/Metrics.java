@@ -111,6 +111,8 @@ final class Metrics {
         GroupDefinition definition = group.definition();
         String name = definition.name();
         samples.flag(Metric.AUTO_FAILOVER_ENABLED, definition.autoFailover().isPresent(), name);
+        samples.flag(
+                Metric.AUTO_FAILOVER_UNAVAILABLE, ReasonCode.AUTO_FAILOVER_UNAVAILABLE.isIn(group.reasons()), name);
         samples.flag(Metric.AUTO_FAILOVER_STOPPED, ReasonCode.AUTO_FAILOVER_STOPPED.isIn(group.reasons()), name);
         definition
                 .members()

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import sfo.agent.operations.AlertOperations;
@@ -67,6 +68,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ServiceRun;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
+import sfo.protocol.peer.TiebreakerRequest.Login;
 
 /** A fake agent on b, the standby of group g1, which is active on a. Records the requests that it receives. */
 public final class FakeOperations
@@ -753,5 +755,11 @@ public final class FakeOperations
     @Override
     public CompletionStage<List<String>> initiators(String g, IscsiTarget target) {
         return CompletableFuture.completedFuture(List.of());
+    }
+
+    @Override
+    public CompletionStage<Answer> withTiebreaker(
+            GroupDefinition group, Optional<Login> login, Supplier<CompletionStage<Answer>> change) {
+        return change.get();
     }
 }

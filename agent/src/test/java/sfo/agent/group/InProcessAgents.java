@@ -25,6 +25,7 @@ import sfo.agent.failover.StepRunner;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.member.core.OperatorRequest;
+import sfo.agent.tiebreaker.Tiebreakers;
 import sfo.config.load.Settings;
 import sfo.ops.embedded.EmbeddedHost;
 import sfo.ops.embedded.World;
@@ -132,7 +133,10 @@ final class InProcessAgents implements AutoCloseable {
                 (claim, open) -> claims.put(appliance, claim),
                 Map::of,
                 () -> CompletableFuture.completedFuture(null),
-                checksums(appliance));
+                checksums(appliance),
+                new Tiebreakers(() -> settings(appliance), () -> {
+                    throw new IllegalStateException("these agents have no hello endpoint");
+                }));
         agents.put(appliance, kit(appliance).spawn(Groups.create(environment)));
     }
 

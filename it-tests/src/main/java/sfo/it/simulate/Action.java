@@ -69,6 +69,8 @@ record Action(long at, Kind kind, int node, int other, int number, int group) {
         RESOLVE,
         /** Changes the lease and the witness to the combination that {@code number} selects. */
         CHANGE_TERMS,
+        /** The tie-breaker has the fault that {@code number} selects. */
+        SHARE_FAULT,
         /** Adds a member, or removes or replaces {@code other}, depending on {@code number}. */
         CHANGE_MEMBERS,
         /** Moves the group to {@code other}. Runs on {@code node}, which forwards the command unless it is active. */

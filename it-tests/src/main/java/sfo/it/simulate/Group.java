@@ -132,8 +132,13 @@ final class Group {
     private static GroupDefinition automatic(GroupDefinition group, World world, long seed) {
         Optional<Lease> lease = Optional.of(new Lease(shortestLease(seed) + (int) (seed / 6 % 3)))
                 .filter(any -> seed % 3 != 1);
-        return group.on(new Terms(world.witness ? List.of(world.witnessName) : List.of(), lease))
+        return group.on(thirdVote(world, world.tiebreaker, lease))
                 .withAutoFailover(Optional.of(AutoFailover.on(world.wall())));
+    }
+
+    static Terms thirdVote(World world, boolean tiebreaker, Optional<Lease> lease) {
+        return new Terms(world.witness && !tiebreaker ? List.of(world.witnessName) : List.of(), lease)
+                .withTiebreaker(Optional.of(SimulatedShare.ADDRESS).filter(any -> tiebreaker));
     }
 
     /** The initial quorum settings: about 20% of the schedules start with a lease, and 10% also with a witness. */

@@ -82,6 +82,9 @@ final class InvariantsPage {
                 appliance's machine, disk or data directory from a backup, or reinstall it, beside one or two other faults. The
                 administrator must then get the group served. No resync may overwrite more than 10 s of newer writes without consent.
 
+                Seeds from 11,000,000,000 on run such schedules on a pair with a tie-breaker. Its share is slow, restarts, forgets, loses
+                replies, or is unreachable or another server for one member. The group also changes to a witness and back.
+
                 Each invariant is checked after every event that could break it. I7 is also checked after all faults are repaired,
                 and I8 only in schedules with config backups. I5 concerns processes, so only real scenarios test it. Two active
                 appliances or lost writes are not a violation if an operator caused them: with `--override`, `--accept-loss`,

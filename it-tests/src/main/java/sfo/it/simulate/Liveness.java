@@ -21,12 +21,12 @@ final class Liveness {
 
     private Liveness() {}
 
-    static void check(World world, long seed) {
-        Group group = world.groups.get(0);
+    /** The active appliance, once its standby could take over. */
+    private static Optional<Participant> protectedActive(World world, Group group) {
         Optional<Participant> active =
                 group.participants().filter(Participant::isServing).findFirst();
         if (!group.isSettled() || active.isEmpty()) {
-            return;
+            return Optional.empty();
         }
         Participant victim = active.get();
         if (world.automatic) {
@@ -41,9 +41,44 @@ final class Liveness {
                         .map(group::on)
                         .filter(it -> it.copy.sync == Sync.REPLICATING)
                         .isPresent();
-        if (!ready) {
+        return active.filter(any -> ready);
+    }
+
+    /** A pair with a tie-breaker survives the loss of either member, and its active appliance wins a partition. */
+    static void checkPair(World world, long seed) {
+        Group group = world.groups.get(0);
+        Optional<Participant> found = protectedActive(world, group);
+        if (found.isEmpty() || group.definition().tiebreaker().isEmpty()) {
             return;
         }
+        // Lost heartbeats can spend a token, and the members need a moment for the next.
+        world.attended = true;
+        world.runUntil(world.now() + 15_000);
+        if (!world.share.isEmpty()) {
+            throw new World.Violation("bounded", "used tokens remain on the share");
+        }
+        Participant active = found.get();
+        int choice = (int) (seed / 16 % 4);
+        switch (choice) {
+            case 0 -> active.node.powerCut();
+            case 1 -> world.network.isolate(active.number, world.nodes.size());
+            case 2 -> world.nodes.get(1 - active.number).powerCut();
+            default -> world.network.cutApart(0, 1);
+        }
+        world.runUntil(world.now() + 15_000);
+        awaitService(world, group, "the loss of a member");
+        if (choice >= 2 && !active.isOpen()) {
+            throw new World.Violation("liveness", active.name + " has lost the group to its standby");
+        }
+        world.attended = false;
+    }
+
+    static void check(World world, long seed) {
+        Group group = world.groups.get(0);
+        protectedActive(world, group).ifPresent(victim -> strike(world, group, victim, seed));
+    }
+
+    private static void strike(World world, Group group, Participant victim, long seed) {
         int choice = (int) (seed / 30 % (HealthFault.ALL.size() + 1));
         if (choice == HealthFault.ALL.size()) {
             stopAgent(world, group, victim);

@@ -741,7 +741,10 @@ enum Mutation {
     /** Lets the engine's own records decide what a resync copies. */
     IGNORE_THE_BRANCH_POINT(World.FIRST_WITH_PROGRESS, ProgressDefects.ignoringTheBranchPoint()),
     /** A reinstalled owner does not yield the group. */
-    OVERLOOK_A_MISSING_COPY(World.FIRST_WITH_PROGRESS, ProgressDefects.overlookingAMissingCopy());
+    OVERLOOK_A_MISSING_COPY(World.FIRST_WITH_PROGRESS, ProgressDefects.overlookingAMissingCopy()),
+
+    /** Counts every attempt at the tie-breaker as a win. */
+    ALWAYS_WIN_THE_TIEBREAKER(World.FIRST_WITH_TIEBREAKER, VoteDefects.alwaysWinning());
 
     @SuppressWarnings("ImmutableEnumChecker") // The rules have no state.
     final Rules rules;
@@ -855,6 +858,7 @@ enum Mutation {
                 m.vote(),
                 lease,
                 m.extensions(),
+                m.tiebreaker(),
                 m.health(),
                 m.election(),
                 m.resume(),

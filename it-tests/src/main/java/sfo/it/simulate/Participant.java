@@ -388,6 +388,7 @@ final class Participant {
 
     void agentGone() {
         host.agentGone();
+        world.share.onAgentGone(this);
         if (storing && world.chance(0.5)) {
             // The write in progress reached the disk.
             reachDisk(unstored);
@@ -700,6 +701,8 @@ final class Participant {
             }
         } else if (effect instanceof MemberEffect.ReleaseWrites a) {
             replication.take(new MirrorInput.Release(a.volume(), a.link(), a.discardable()));
+        } else if (world.tiebreaker) {
+            world.share.run(this, effect);
         }
     }
 

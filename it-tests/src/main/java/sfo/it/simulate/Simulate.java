@@ -35,7 +35,8 @@ public final class Simulate implements Callable<Integer> {
                     + " on, appliances stay off and an administrator follows the advice. From "
                     + World.FIRST_WITH_ORDERLY_STOPS + " on, agents and systems stop in order. From "
                     + World.FIRST_WITH_PROGRESS
-                    + " on, volumes record their progress, and appliances are restored from backups")
+                    + " on, volumes record their progress, and appliances are restored from backups. From "
+                    + World.FIRST_WITH_TIEBREAKER + " on, a pair has a tie-breaker")
     private long seed = System.nanoTime() & 0xffffff;
 
     @Option(

@@ -79,7 +79,7 @@ final class Simulation {
             int members = membersWithHealthFaults(base);
             int nodes = World.appliances(base, members);
             List<Action> faults = withoutJudgementCalls(random, nodes, members, 1 + random.nextInt(2));
-            return run(rules, seed, members, Restores.added(random, faults, nodes));
+            return run(rules, seed, members, withShareFaults(seed, Restores.added(random, faults, nodes)));
         }
         Schedule schedule = seed >= World.FIRST_WITH_DELAYED_VOTES && seed < World.FIRST_WITH_ADMINISTRATOR
                 ? new Schedule(DelayedVotes.VOTERS, DelayedVotes.schedule(new Random(seed)))
@@ -96,7 +96,21 @@ final class Simulation {
         int played = !World.hasAdministrator(seed)
                 ? actions.size()
                 : 1 + new SplittableRandom(~seed).nextInt(actions.size());
-        return run(rules, seed, schedule.members(), actions.subList(0, played));
+        return run(
+                rules,
+                seed,
+                seed < World.FIRST_WITH_TIEBREAKER ? schedule.members() : 2,
+                withShareFaults(seed, actions.subList(0, played)));
+    }
+
+    /** Fits a schedule to a pair with a tie-breaker, which no older agent can join. */
+    private static List<Action> withShareFaults(long seed, List<Action> actions) {
+        return seed < World.FIRST_WITH_TIEBREAKER
+                ? actions
+                : SimulatedShare.added(new Random(new SplittableRandom(seed).nextLong()), actions).stream()
+                        .filter(action ->
+                                action.node() < 3 && action.other() < 3 && action.kind() != Action.Kind.OLDER_AGENT)
+                        .toList();
     }
 
     private static Schedule schedule(long seed) {
@@ -194,7 +208,7 @@ final class Simulation {
     }
 
     static Result run(Rules rules, long seed, int members, List<Action> actions) {
-        World world = new World(rules, World.baseOf(seed), members);
+        World world = new World(rules, World.baseOf(seed), members, seed >= World.FIRST_WITH_TIEBREAKER);
         world.progress = seed >= World.FIRST_WITH_PROGRESS;
         Optional<World.Violation> violation = Optional.empty();
         try {
@@ -204,6 +218,10 @@ final class Simulation {
                 new GuidedRecovery(world, seed).run();
             } else {
                 settle(world, last);
+            }
+            if (world.tiebreaker && !world.healthFaults && !world.attended && world.waits.isEmpty()) {
+                Liveness.checkPair(world, seed);
+                settle(world, 0);
             }
             if (world.healthFaults && !world.attended && world.waits.isEmpty()) {
                 Liveness.check(world, seed);
@@ -336,6 +354,7 @@ final class Simulation {
                 participant.submit(new OperatorRequest.Undo(new Requests.Undo(group, false, false), Node.ROOT));
             case UNDO_ACCEPT_LOSS ->
                 participant.submit(new OperatorRequest.Undo(new Requests.Undo(group, true, false), Node.ROOT));
+            case SHARE_FAULT -> world.share.inject(participant, action.number());
             case CHANGE_TERMS -> changeTerms(participant.group, action.number());
             case CHANGE_MEMBERS -> changeMembers(participant.group, World.name(action.other()), action.number());
             case CHANGE_INTERFACE -> changeInterface(participant.group, action.number());
@@ -381,6 +400,13 @@ final class Simulation {
     }
 
     private static void changeTerms(Group group, int number) {
+        if (group.world.tiebreaker) {
+            change(
+                    group,
+                    d -> d.towards(Group.thirdVote(group.world, d.tiebreaker().isEmpty(), d.lease())),
+                    "changed");
+            return;
+        }
         List<Optional<Lease>> leases = List.of(
                 Optional.empty(), Optional.of(new Lease(4)), Optional.of(new Lease(5)), Optional.of(new Lease(9)));
         Terms wanted =

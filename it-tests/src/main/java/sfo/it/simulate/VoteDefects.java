@@ -159,4 +159,21 @@ final class VoteDefects {
                 replicas,
                 b.health());
     }
+
+    /** Hides used tokens, and the errors of attempts to create one. */
+    static Rules alwaysWinning() {
+        return new Rules() {
+            @Override
+            Decision member(Member me, GroupState state, Memory memory, Moment now, Input input) {
+                Input seen = input;
+                if (input instanceof Input.TokenTried tried) {
+                    seen = new Input.TokenTried(tried.request(), "");
+                } else if (input instanceof Input.ShareObserved in
+                        && !state.claim().appliance().equals(me.self())) {
+                    seen = new Input.ShareObserved(in.id(), in.connection(), in.present(), List.of(), in.fault());
+                }
+                return super.member(me, state, memory, now, seen);
+            }
+        };
+    }
 }

@@ -13,6 +13,7 @@ import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.LongStream;
 import sfo.protocol.model.BackupHeader;
 import sfo.protocol.model.ConfigBackup;
 
@@ -30,6 +31,9 @@ final class World {
     static final long FIRST_WITH_ORDERLY_STOPS = 9_000_000_000L;
     /** Of four seeds from here on, two restore an appliance, and two follow the volume's progress in another schedule. */
     static final long FIRST_WITH_PROGRESS = 10_000_000_000L;
+
+    /** From here on, a pair has a tie-breaker. The seeds are otherwise used like those with progress. */
+    static final long FIRST_WITH_TIEBREAKER = 11_000_000_000L;
 
     static final long WITH_UNITS_AND_DRILLS = 500_000_000L;
     /**
@@ -131,7 +135,13 @@ final class World {
     /** Why a group was waiting for an operator at the end of the run; empty if none was. */
     Optional<WaitReason> waits = Optional.empty();
 
-    World(Rules rules, long seed, int members) {
+    /** Whether the group starts with a tie-breaker, which its witness may replace. */
+    final boolean tiebreaker;
+
+    final SimulatedShare share = new SimulatedShare(this);
+
+    World(Rules rules, long seed, int members, boolean tiebreaker) {
+        this.tiebreaker = tiebreaker;
         this.rules = rules;
         this.random = new Random(seed);
         this.witness = hasWitness(seed);
@@ -151,13 +161,16 @@ final class World {
     }
 
     static boolean hasAdministrator(long seed) {
+        if (seed >= FIRST_WITH_TIEBREAKER) {
+            return seed % 4 >= 2;
+        }
         return seed >= FIRST_WITH_PROGRESS
                 ? seed % 4 != 0
                 : seed >= FIRST_WITH_ADMINISTRATOR && seed < FIRST_WITH_ORDERLY_STOPS;
     }
 
     static boolean restores(long seed) {
-        return seed >= FIRST_WITH_PROGRESS && seed % 4 >= 2;
+        return seed >= FIRST_WITH_PROGRESS && seed % 4 >= (seed < FIRST_WITH_TIEBREAKER ? 2 : 3);
     }
 
     /**
@@ -165,6 +178,14 @@ final class World {
      * {@link #FIRST_WITH_DELAYED_VOTES}.
      */
     static long baseOf(long seed) {
+        if (seed >= FIRST_WITH_TIEBREAKER) {
+            long range = restores(seed) ? 5 : 3 + seed / 4 % 4;
+            return LongStream.iterate(range * FIRST_WITH_MOVES + seed * 7 % (FIRST_WITH_MOVES - 1000), base -> base + 1)
+                    .filter(base ->
+                            hasWitness(base) && isAutomatic(base) && base % 3 != 1 && base % 500 < WITH_TIMING_RULE)
+                    .findFirst()
+                    .orElseThrow();
+        }
         if (restores(seed)) {
             return FIRST_WITH_HEALTH_FAULTS + seed / 4 % FIRST_WITH_MOVES;
         }

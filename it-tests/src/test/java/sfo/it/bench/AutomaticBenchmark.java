@@ -83,6 +83,8 @@ final class AutomaticBenchmark {
             powerCut(leased, withWitness().group("--lease 2"), true, "a");
             powerCut(stall + "on", withWitness().group("--lease 2"), true, "b");
             powerCut(stall + "off", withWitness(), false, "b");
+            powerCut(leased + ", tie-breaker", bench.spec().withTiebreaker().group("--lease 2"), true, "a");
+            powerCut(stall + "on, tie-breaker", bench.spec().withTiebreaker().group("--lease 2"), true, "b");
         });
         OtherProduct.KEEPALIVED.measure(bench, 1);
         OtherProduct.PACEMAKER.measure(bench, 100, fenced, leased);

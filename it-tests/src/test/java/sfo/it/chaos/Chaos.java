@@ -19,7 +19,9 @@ public final class Chaos {
     /** What stops the former active appliance. */
     enum Fencing {
         LEASE,
-        DEVICE
+        DEVICE,
+        /** The lease, with an SMB share in place of the witness. */
+        TIEBREAKER
     }
 
     private Chaos() {}
@@ -39,7 +41,7 @@ public final class Chaos {
         System.exit(checker.violations().isEmpty() ? 0 : 1);
     }
 
-    /** Two members and a witness. Fence devices require appliances that run as virtual machines. */
+    /** Two members and a third vote. Fence devices require appliances that run as virtual machines. */
     static ClusterSpec spec(Engine engine, Fencing fencing) {
         ClusterSpec spec = ClusterSpec.needing(Need.REAL_SERVERS)
                 .tools("tcpdump", "tgtd", "gcc")
@@ -49,6 +51,7 @@ public final class Chaos {
                 .volume("--size 256M");
         return switch (fencing) {
             case LEASE -> spec.group("--lease 5").beforeStart(LeaseModules::install);
+            case TIEBREAKER -> spec.nodes("a", "b").beforeStart(LeaseModules::install);
             case DEVICE -> spec.tools("fence_dummy").beforeStart(FenceDevices::install);
         };
     }

@@ -12,6 +12,7 @@ import sfo.it.cluster.Disk;
 import sfo.it.cluster.Fault;
 import sfo.it.cluster.LocalNode;
 import sfo.it.cluster.Node;
+import sfo.it.cluster.ShareServer;
 import sfo.it.cluster.Shell;
 import sfo.it.cluster.machine.FenceDevices;
 import sfo.protocol.model.Engine;
@@ -64,6 +65,19 @@ final class Injector {
             unresponsive.add(node);
         } else if (fault == Fault.DISK_HUNG && cluster.spec.engine() == Engine.DRBD) {
             needReboot.add(node);
+        }
+    }
+
+    /** Gives the tie-breaker's server the fault that is closest to a witness's. It has no use for a clock. */
+    void injectIntoShare(Action action) {
+        ShareServer nas = cluster.real().nas();
+        switch (action) {
+            case POWER_CUT -> nas.cutPower();
+            case SYSTEM_DISK_FULL -> nas.cutPowerAndForget();
+            case FREEZE, AGENT_HUNG -> nas.signal("STOP");
+            case AGENT_KILLED -> nas.signal("KILL");
+            case CLOCK_STEP -> {}
+            default -> nas.unplug();
         }
     }
 

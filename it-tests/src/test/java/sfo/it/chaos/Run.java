@@ -51,7 +51,9 @@ final class Run implements AutoCloseable {
         cluster.serve();
         active.sfo.must("target create demo vm --volume tank --size 16M");
         active.sfo.must("target create demo kernel --volume tank --size 16M");
-        active.sfo.must("group set demo --auto-failover on");
+        if (hasWitness()) {
+            active.sfo.must("group set demo --auto-failover on");
+        }
         active.sh("cd " + Cluster.TANK + "/data; mkdir -m 777 smb nfs");
         capture = cluster.real()
                 .network()
@@ -74,6 +76,9 @@ final class Run implements AutoCloseable {
             active.sfo.must("group set demo -y --lease 120");
         }
         for (String appliance : seed % 2 == 0 ? List.of("b", "w", "a") : List.of("w", "b", "a")) {
+            if (!cluster.spec.names().contains(appliance)) {
+                continue;
+            }
             Node node = cluster.node(appliance);
             node.stopAgent();
             node.agent.useCurrentBuild();
@@ -104,6 +109,10 @@ final class Run implements AutoCloseable {
      * locks.
      */
     boolean prepare() throws InterruptedException {
+        if (!hasWitness()) {
+            active.sfo.must("group set demo -y --lease 5 --auto-failover on"
+                    + cluster.real().nas().options("sfo"));
+        }
         active.sfo.await("every link holds writes", Status::holdsWrites);
         cluster.awaitReady(active);
         active.sfo.whenReady("move demo -y --to " + cluster.peerOf(active));
@@ -118,16 +127,13 @@ final class Run implements AutoCloseable {
             long at = System.currentTimeMillis();
             if (injection.action() == Action.MOVE) {
                 recovery.startMove(active);
+            } else if (isShare(injection.role())) {
+                injector.injectIntoShare(injection.action());
             } else {
                 injector.inject(injection.action(), appliance(injection.role()), injection.variant());
             }
             history.add(
-                    at,
-                    appliance(injection.role()).name(),
-                    "fault",
-                    injection.name(),
-                    Integer.toString(injection.variant()),
-                    true);
+                    at, name(injection.role()), "fault", injection.name(), Integer.toString(injection.variant()), true);
             if (injection.action().promise == Action.Promise.REPAIRED) {
                 repairs.add(at);
             }
@@ -141,8 +147,12 @@ final class Run implements AutoCloseable {
         for (Episode.Repair repair : episode.repairs()) {
             Thread.sleep(repair.afterMillis());
             long at = System.currentTimeMillis();
-            injector.repair(appliance(repair.role()));
-            history.add(at, appliance(repair.role()).name(), "repair", "", "", true);
+            if (isShare(repair.role())) {
+                cluster.real().nas().repair();
+            } else {
+                injector.repair(appliance(repair.role()));
+            }
+            history.add(at, name(repair.role()), "repair", "", "", true);
         }
         boolean ready = recover(RECOVERY);
         history.add(begin, "schedule", "episode", Integer.toString(episode.number()), episode.name(), ready);
@@ -152,6 +162,19 @@ final class Run implements AutoCloseable {
     private boolean exhaustsRepairs(long episodeBegin) {
         repairs.removeIf(at -> at < episodeBegin - Duration.ofMinutes(5).toMillis());
         return repairs.size() > 3 && repairs.get(repairs.size() - 1) >= episodeBegin;
+    }
+
+    private boolean hasWitness() {
+        return cluster.spec.names().contains(Cluster.WITNESS);
+    }
+
+    /** A pair's tie-breaker has the role of the witness. */
+    private boolean isShare(Episode.Role role) {
+        return role == Episode.Role.WITNESS && !hasWitness();
+    }
+
+    private String name(Episode.Role role) {
+        return isShare(role) ? "share" : appliance(role).name();
     }
 
     Node appliance(Episode.Role role) {

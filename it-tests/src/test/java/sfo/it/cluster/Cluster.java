@@ -91,7 +91,8 @@ public abstract class Cluster implements AutoCloseable {
                 .collect(Collectors.joining());
         home().sfo
                 .must("group create %s --home %s --address %s/24 --gateway 10.77.0.254 -y %s %s"
-                        .formatted(spec.groupName(), home(), ADDRESS, appliances, spec.groupOptions));
+                                .formatted(spec.groupName(), home(), ADDRESS, appliances, spec.groupOptions)
+                        + (spec.tiebreaker ? real().nas().options("sfo") : ""));
     }
 
     public final void createVolumeAndShares(String options) {
@@ -134,6 +135,13 @@ public abstract class Cluster implements AutoCloseable {
         standby.sfo.awaitCheck(check -> !check.codes().contains("SELF-TEST-PENDING")
                 && (check.exit() == 0
                         || (nodes().size() == 2 && check.blockers().equals(List.of("NO-MAJORITY")))));
+        if (active.sfo.status().group().path("definition").has("tiebreaker")) {
+            for (Node member : List.of(active, standby)) {
+                member.sfo.await(
+                        "the tie-breaker is prepared", status -> !status.codes().contains("AUTO-FAILOVER-UNAVAILABLE"));
+            }
+            standby.sfo.awaitCheck();
+        }
     }
     /** Cuts the power of the survivor's peer, and fails over. */
     public final Reply failOverTo(Node survivor, String... options) {

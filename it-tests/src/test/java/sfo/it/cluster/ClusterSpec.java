@@ -27,6 +27,7 @@ public final class ClusterSpec {
     private int diskMebibytes;
     private Consumer<Cluster> preparation = cluster -> {};
     boolean selfTests;
+    boolean tiebreaker;
     String groupOptions = "";
     Optional<String> volumeOptions = Optional.of("--size 96M");
 
@@ -56,6 +57,12 @@ public final class ClusterSpec {
     public ClusterSpec automatic() {
         return nodes("a", "b", Cluster.WITNESS).group("--lease 5 --auto-failover on");
     }
+    /** Creates the group with a share of {@link NamespaceCluster#nas} as its tie-breaker. It also needs a lease. */
+    public ClusterSpec withTiebreaker() {
+        tiebreaker = true;
+        return this;
+    }
+
     /** The options of {@code sfo cdp create}, including the size. */
     public ClusterSpec volume(String options) {
         volumeOptions = Optional.of(options);

@@ -60,7 +60,10 @@ public enum Fault {
             case VOLUME_FULL ->
                 node.spawn(("timeout 20 mountpoint -q DIRECTORY || exit\n" + FILL).replace("DIRECTORY", Cluster.TANK));
             case ISOLATED -> lan.isolate(node);
-            case CUT_FROM_VOTERS -> cluster.nodes().forEach(voter -> lan.partition(node, voter));
+            case CUT_FROM_VOTERS -> {
+                cluster.nodes().forEach(voter -> lan.partition(node, voter));
+                lan.block(node, Switch.ports(node), ShareServer.FIRST_PORT);
+            }
             case CUT_FROM_PEER -> lan.partition(node, cluster.peerOf(node));
             case NO_CARRIER -> lan.unplug(node, Switch.front(node));
             case FRONT_BLOCKED -> lan.block(node, Switch.front(node), Switch.ANY);

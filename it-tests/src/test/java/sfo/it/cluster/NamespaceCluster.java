@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import sfo.agent.demo.Machine;
 import sfo.agent.lab.NamespaceLab;
 import sfo.agent.lab.Programs;
@@ -24,6 +25,7 @@ public class NamespaceCluster extends Cluster {
     protected final Programs programs;
     protected final List<Node> nodes = new ArrayList<>();
     private final Switch network;
+    private Optional<ShareServer> nas = Optional.empty();
 
     public NamespaceCluster(ClusterSpec spec) throws Exception {
         super(spec);
@@ -55,6 +57,12 @@ public class NamespaceCluster extends Cluster {
     @Override
     public final Switch network() {
         return network;
+    }
+
+    /** The server for a tie-breaker, which the first call starts. */
+    public final synchronized ShareServer nas() {
+        nas = nas.or(() -> Optional.of(new ShareServer(this, ShareServer.FIRST)));
+        return nas.orElseThrow();
     }
 
     public final Shell client() {

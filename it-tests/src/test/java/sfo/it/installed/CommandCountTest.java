@@ -3,17 +3,20 @@ package sfo.it.installed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.api.Test;
 import sfo.it.cluster.installed.ManualPage;
 
 class CommandCountTest {
-    @ParameterizedTest
-    @CsvSource({"start/getting-started.md, 10", "start/production.md, 12"})
-    void fewCommandsAndNoEditorLeadToAMountedShare(String page, int most) {
-        List<String> commands = ManualPage.read(page).steps().stream()
-                .map(ManualPage.Step::command)
-                .toList();
+    @Test
+    void fewCommandsLeadToAMountedShare() {
+        assertMountsWithin(10, ManualPage.read("start/getting-started.md"));
+        assertMountsWithin(10, ManualPage.productionWithTiebreaker());
+        assertMountsWithin(12, ManualPage.productionWithWitness());
+    }
+
+    private static void assertMountsWithin(int most, ManualPage page) {
+        List<String> commands =
+                page.steps().stream().map(ManualPage.Step::command).toList();
 
         assertThat(commands.stream().limit(most)).anyMatch(command -> command.startsWith("mount "));
         assertThat(commands).allMatch(command -> command.matches("[^;&|\n]*"));

@@ -45,7 +45,8 @@ class ManualPagesIT extends ContainerScenario {
     /** {@link RecommendedSetupIT} executes this page with DRBD on Debian 13. */
     @Test
     void productionSetupWithTheBuiltInMirror() {
-        open("start/production.md", 12, 12, 12);
+        ManualPage production = ManualPage.productionWithWitness();
+        open(production, production.packages(), 12, 12, 12);
         cluster.node("w").boot();
         chat = new ChatService(cluster);
         reader = KernelClient.boot(cluster, 2);

@@ -14,6 +14,7 @@ import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.Need;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.ShareServer;
 import sfo.it.cluster.Status;
 import sfo.it.cluster.Wait;
 import sfo.it.cluster.client.Applications;
@@ -37,26 +38,20 @@ import sfo.testing.LongTest;
 @Tag("I4")
 @LongTest
 class RecommendedSetupIT extends Scenario {
-    private final ManualPage page = ManualPage.read("start/production.md");
     private final Applications writers = new Applications();
 
     @Test
     void losesNothingInMoveRebootsIsolationPowerCutAndUndo() {
-        create(ClusterSpec.needing(Need.INSTALLED_SYSTEM)
-                .nodes("a", "b", "w")
-                .groupName("g1")
-                .disks(288));
-        InstalledCluster.bootAll(cluster);
+        boot("a", "b", "w");
         ChatService chat = new ChatService(cluster);
         KernelClient idle = KernelClient.boot(cluster, 2);
-        RemoteDashboard dashboard = followPage(chat, idle);
+        RemoteDashboard dashboard = followPage(ManualPage.productionWithWitness(), chat, idle);
 
-        a.sfo.must("share create g1 export --nfs --volume tank");
-        a.sfo.must("target create g1 vm --volume tank --size 32M --client 10.77.0.0/24");
+        addExportAndTarget();
         String idleMount = idle.mount(Protocol.NFS4, "export").path();
         idle.sh("echo hello >" + idleMount + "/idle");
         Pings pings = new Pings(cluster, Duration.ofMillis(100));
-        startWriters();
+        startWriters(KernelClient.boot(cluster, 1));
         cluster.awaitReady(a);
 
         survive("a move to b", HANDOVER, b, pings, () -> a.sfo.whenReady("move g1 --to b"));
@@ -86,7 +81,71 @@ class RecommendedSetupIT extends Scenario {
         assertThat(idle.sh("cat " + idleMount + "/idle")).isEqualTo("hello\n");
     }
 
-    private RemoteDashboard followPage(ChatService chat, KernelClient client) {
+    @Test
+    void twoServersWithAFileShareLoseNothing() {
+        boot("a", "b");
+        ShareServer nas = cluster.real().nas();
+        a.sh("umask 077; printf '" + ShareServer.LOGIN + "' >/root/nas.login");
+        KernelClient client = KernelClient.boot(cluster, 1);
+        followPage(ManualPage.productionWithTiebreaker(), new ChatService(cluster), client);
+        addExportAndTarget();
+        Pings pings = new Pings(cluster, Duration.ofMillis(100));
+        startWriters(client);
+        cluster.awaitReady(a);
+
+        survive("a reboot of the share's server", HANDOVER, a, pings, () -> {
+            nas.cutPowerAndForget();
+            a.sfo.awaitReason("AUTO-FAILOVER-UNAVAILABLE");
+            writeOn(a, nas::repair);
+        });
+        survive("a partition", HANDOVER, a, pings, () -> {
+            lan().partition(a, b);
+            b.sfo.awaitReason("AUTO-FAILOVER-UNAVAILABLE");
+            writeOn(a, lan()::heal);
+        });
+        survive("a power cut of b", HANDOVER, a, pings, () -> {
+            b.cutPower();
+            writeOn(a, b::boot);
+        });
+        survive("a power cut of a", FAILOVER, b, pings, () -> {
+            a.cutPower();
+            writeOn(b, a::boot);
+        });
+        survive("an isolation of b", FAILOVER, a, pings, () -> {
+            lan().isolate(b);
+            writeOn(a, lan()::heal);
+        });
+        survive("a site power cut", FAILOVER, a, pings, () -> {
+            nas.cutPower();
+            cluster.members().forEach(Node::cutPower);
+            InstalledCluster.bootAll(cluster);
+            a.sfo.awaitServing();
+            nas.repair();
+        });
+        writers.assertNothingLost();
+    }
+
+    /** Repairs a fault only after every client has written in spite of it. */
+    private void writeOn(Node active, Runnable repair) {
+        active.sfo.awaitServing();
+        writers.awaitChanges();
+        repair.run();
+    }
+
+    private void boot(String... appliances) {
+        create(ClusterSpec.needing(Need.INSTALLED_SYSTEM)
+                .nodes(appliances)
+                .groupName("g1")
+                .disks(288));
+        InstalledCluster.bootAll(cluster);
+    }
+
+    private void addExportAndTarget() {
+        a.sfo.must("share create g1 export --nfs --volume tank");
+        a.sfo.must("target create g1 vm --volume tank --size 32M --client 10.77.0.0/24");
+    }
+
+    private RemoteDashboard followPage(ManualPage page, ChatService chat, KernelClient client) {
         RemoteDashboard dashboard = new RemoteDashboard(cluster, page.runThrough("sfo dashboard set", cluster, client));
         page.runThrough("mount -t", cluster, client);
         client.sh("grep ' /mnt cifs ' /proc/mounts; echo hello >/mnt/hello; umount /mnt");
@@ -109,8 +168,7 @@ class RecommendedSetupIT extends Scenario {
         return dashboard;
     }
 
-    private void startWriters() {
-        KernelClient busy = KernelClient.boot(cluster, 1);
+    private void startWriters(KernelClient busy) {
         writers.add(busy.mount(Protocol.ISCSI, "vm").start(Program.APPEND));
         writers.add(busy.mount(Protocol.NFS3, "export").start(Program.APPEND));
         writers.add(busy.mount(Protocol.NFS4, "export").start(Program.CREATE));

@@ -17,7 +17,8 @@ class ShortSimulationTest {
                 World.FIRST_INTERRUPTED,
                 World.FIRST_WITH_HEALTH_FAULTS,
                 World.FIRST_WITH_ADMINISTRATOR,
-                World.FIRST_WITH_ORDERLY_STOPS
+                World.FIRST_WITH_ORDERLY_STOPS,
+                World.FIRST_WITH_TIEBREAKER
             })
     void theInvariantsHold(long firstSeed) {
         assertThat(Simulation.search(new Rules(), firstSeed, 5, new Tally()).flatMap(Simulation.Result::violation))

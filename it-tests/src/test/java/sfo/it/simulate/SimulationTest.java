@@ -100,6 +100,15 @@ class SimulationTest {
     }
 
     @Test
+    void invariantsHoldWithATiebreaker() {
+        Tally tally = new Tally();
+        assertThat(Simulation.search(new Rules(), World.FIRST_WITH_TIEBREAKER, SCHEDULES / 3, tally)
+                        .map(SimulationTest::describeFailure))
+                .isEmpty();
+        assertThat(tally.automaticFailovers()).as("%s", tally).isGreaterThan(SCHEDULES / 12);
+    }
+
+    @Test
     void invariantsHoldWithOrderlyStops() {
         assertThat(Simulation.search(new Rules(), World.FIRST_WITH_ORDERLY_STOPS, SCHEDULES / 3, new Tally())
                         .map(SimulationTest::describeFailure))
@@ -146,6 +155,8 @@ class SimulationTest {
     @ValueSource(
             longs = {
                 3_000_005_873L,
+                11_228_517_245L,
+                11_313_199_292L,
                 3_000_015_196L,
                 3_000_008_365L,
                 3_000_010_136L,

@@ -94,7 +94,12 @@ class StateDiagramsTest {
     @BeforeAll
     static void simulate() {
         for (long first : List.of(
-                1L, World.FIRST_WITH_MOVES, World.FIRST_WITH_SPARES, World.FIRST_AUTOMATIC, World.FIRST_INTERRUPTED)) {
+                1L,
+                World.FIRST_WITH_MOVES,
+                World.FIRST_WITH_SPARES,
+                World.FIRST_AUTOMATIC,
+                World.FIRST_INTERRUPTED,
+                World.FIRST_WITH_TIEBREAKER)) {
             for (long seed = first; seed < first + SEEDS_PER_RANGE; seed++) {
                 OBSERVED.current.clear();
                 Simulation.run(OBSERVED, seed);

@@ -14,6 +14,7 @@ import sfo.protocol.model.Names;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Route;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.Tiebreaker;
 import sfo.protocol.model.Volume;
 
 /** Parsed operator requests. */
@@ -136,7 +137,18 @@ public final class Requests {
             Optional<Optional<Lease>> lease,
             List<String> more,
             List<String> fewer,
-            Optional<String> override) {
+            Optional<String> override,
+            Optional<Optional<Tiebreaker>> tiebreaker) {
+        /** Creates a change that keeps the tie-breaker. */
+        public TermsChange(
+                String group,
+                Optional<Optional<Lease>> lease,
+                List<String> more,
+                List<String> fewer,
+                Optional<String> override) {
+            this(group, lease, more, fewer, override, Optional.empty());
+        }
+
         /** Creates a change without an override. */
         public TermsChange(String group, Optional<Optional<Lease>> lease, List<String> more, List<String> fewer) {
             this(group, lease, more, fewer, Optional.empty());

@@ -67,7 +67,9 @@ public enum Feature {
     /** The agent stores and applies {@link ServerSettings#unmodified}. */
     UNMODIFIED_SERVERS,
     /** The agent sends a snapshot image, or one path in it, as a tar archive. */
-    IMAGE_PARTS;
+    IMAGE_PARTS,
+    /** The agent stores and uses a {@link Tiebreaker}. */
+    TIEBREAKER;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

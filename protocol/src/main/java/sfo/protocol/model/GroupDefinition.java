@@ -81,14 +81,68 @@ public record GroupDefinition(
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
         List<String> units,
 
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ServerSettings> servers) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ServerSettings> servers,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Tiebreaker> tiebreaker) {
     /** The range of version numbers reserved for each claim generation. */
     private static final long CHANGES = 1_000_000;
 
     public GroupDefinition {
         autoFailover = Objects.requireNonNullElse(autoFailover, Optional.empty());
         drills = Objects.requireNonNullElse(drills, Optional.empty());
+        tiebreaker = Objects.requireNonNullElse(tiebreaker, Optional.empty());
         servers = Objects.requireNonNullElse(servers, Optional.empty());
+    }
+
+    /** The constructor of versions 0.2.0 and 0.3.0, kept for compatibility. */
+    public GroupDefinition(
+            String name,
+            long version,
+            String home,
+            List<String> members,
+            List<FailoverInterface> interfaces,
+            List<Volume> volumes,
+            List<Share> shares,
+            Optional<Lease> lease,
+            List<String> witnesses,
+            Optional<Terms> former,
+            List<IscsiTarget> targets,
+            List<AutoService> services,
+            List<String> patterns,
+            List<KernelServer> byKernel,
+            Optional<Domain> domain,
+            List<String> maintenance,
+            List<GroupUser> users,
+            int retiredExportId,
+            List<String> replicas,
+            Optional<AutoFailover> autoFailover,
+            Optional<DrillSchedule> drills,
+            List<String> units,
+            Optional<ServerSettings> servers) {
+        this(
+                name,
+                version,
+                home,
+                members,
+                interfaces,
+                volumes,
+                shares,
+                lease,
+                witnesses,
+                former,
+                targets,
+                services,
+                patterns,
+                byKernel,
+                domain,
+                maintenance,
+                users,
+                retiredExportId,
+                replicas,
+                autoFailover,
+                drills,
+                units,
+                servers,
+                Optional.empty());
     }
 
     /** The constructor of version 0.1.0, kept for compatibility. */
@@ -273,7 +327,7 @@ public record GroupDefinition(
     }
 
     public Terms terms() {
-        return new Terms(home, members, witnesses, lease);
+        return new Terms(home, members, witnesses, lease, tiebreaker);
     }
 
     /** The quorum settings in force: the current ones, preceded by the former ones during a change. */
@@ -470,7 +524,8 @@ public record GroupDefinition(
                 draft.autoFailover,
                 draft.drills,
                 draft.units,
-                draft.servers);
+                draft.servers,
+                draft.terms.tiebreaker());
     }
 
     public Optional<AutoService> service(String serviceName) {
@@ -507,6 +562,6 @@ public record GroupDefinition(
     }
 
     public GroupDefinition withLease(Optional<Lease> chosen) {
-        return on(new Terms(witnesses, chosen));
+        return on(new Terms(witnesses, chosen).withTiebreaker(tiebreaker));
     }
 }

@@ -22,9 +22,14 @@ public enum ReasonCode {
             Weight.WARNS),
     AUTO_FAILOVER_UNAVAILABLE(
             Area.LIVENESS,
-            "Automatic failover is on, but does not start because the group does not use the [replica vote](../operate/replica-vote.md#requirements)",
-            "Start every voter, and upgrade those that run 0.1.0",
+            "No automatic failover can start, because the [tie-breaker](../operate/tiebreaker.md) is unavailable or the group does not use the [replica vote](../operate/replica-vote.md#requirements)",
+            "Check the tie-breaker's server. Start every voter, and upgrade those that run 0.1.0",
             Weight.WARNS),
+    TIEBREAKER_UNUSABLE(
+            Area.LIVENESS,
+            "A share failed its test as a [tie-breaker](../operate/tiebreaker.md#choosing-a-share)",
+            "Correct the share or the credentials, or choose another share",
+            Weight.BLOCKS),
     AUTO_FAILOVER_UNSAFE(
             Area.LIVENESS,
             "Automatic failover is on, but a member has neither a lease nor a fence device to rely on",
@@ -145,7 +150,7 @@ public enum ReasonCode {
             Weight.WARNS),
     NO_MAJORITY(
             Area.OWNERSHIP,
-            "Too few voters are available for a failover, a move, a change or the lease",
+            "Too few voters are available for a failover, a move, a change or the lease, or the tie-breaker does not allow a failover",
             "Start the other agents. Use `--override` only if none of them serves the group",
             Weight.BLOCKS),
     OVERRIDDEN(

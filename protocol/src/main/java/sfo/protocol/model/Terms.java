@@ -4,12 +4,13 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A group's quorum settings: its home, members, witnesses and lease. A change needs the voters' agreement.
+ * A group's quorum settings: its home, members, witnesses, lease and tie-breaker. A change needs the voters' agreement.
  *
  * @param home empty if unchanged
  * @param members empty if unchanged
@@ -22,7 +23,21 @@ public record Terms(
         List<String> members,
 
         List<String> witnesses,
-        Optional<Lease> lease) {
+        Optional<Lease> lease,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Tiebreaker> tiebreaker) {
+    public Terms {
+        tiebreaker = Objects.requireNonNullElse(tiebreaker, Optional.empty());
+    }
+
+    /** Creates settings without a tie-breaker. */
+    public Terms(String home, List<String> members, List<String> witnesses, Optional<Lease> lease) {
+        this(home, members, witnesses, lease, Optional.empty());
+    }
+
+    public Terms withTiebreaker(Optional<Tiebreaker> share) {
+        return new Terms(home, members, witnesses, lease, share);
+    }
+
     /** Leaves the home and members unchanged. */
     public Terms(List<String> witnesses, Optional<Lease> lease) {
         this("", List.of(), witnesses, lease);
@@ -30,7 +45,8 @@ public record Terms(
 
     /** Fills in the home and members where they are empty. */
     Terms or(String thisHome, List<String> these) {
-        return new Terms(home.isEmpty() ? thisHome : home, members.isEmpty() ? these : members, witnesses, lease);
+        return new Terms(
+                home.isEmpty() ? thisHome : home, members.isEmpty() ? these : members, witnesses, lease, tiebreaker);
     }
 
     /** Clears the home and members where they equal those of the argument. */
@@ -39,12 +55,18 @@ public record Terms(
                 home.equals(those.home) ? "" : home,
                 members.equals(those.members) ? List.of() : members,
                 witnesses,
-                lease);
+                lease,
+                tiebreaker);
     }
 
     /** A copy with another home and other members. */
     public Terms of(String otherHome, List<String> others) {
-        return new Terms(otherHome, others, witnesses, lease);
+        return new Terms(otherHome, others, witnesses, lease, tiebreaker);
+    }
+
+    /** Whether the group can go on after the loss of one voter. */
+    public boolean hasThirdVote() {
+        return tiebreaker.isPresent() || members.size() + witnesses.size() >= 3;
     }
 
     boolean hasVoter(String appliance) {

@@ -18,6 +18,7 @@ import sfo.protocol.model.ProgressReport;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Target;
+import sfo.protocol.model.Ticket;
 
 /** The messages between a group's voters. {@code from} is the sender's appliance name. */
 public sealed interface GroupMessage extends PeerMessage {
@@ -46,6 +47,7 @@ public sealed interface GroupMessage extends PeerMessage {
      * @param endedExtensions the extended leases that the sender knows to have ended
      * @param shuttingDown whether the sender is a standby whose system is shutting down
      * @param progress empty from an older agent, and until the sender knows any progress
+     * @param ticket empty unless the group has a tie-breaker
      */
     record Beat(
             String from,
@@ -68,9 +70,11 @@ public sealed interface GroupMessage extends PeerMessage {
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<LeaseExtension> extensions,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<LeaseExtension> endedExtensions,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean shuttingDown,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ProgressReport> progress)
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ProgressReport> progress,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Ticket> ticket)
             implements GroupMessage {
         public Beat {
+            ticket = Objects.requireNonNullElse(ticket, Optional.empty());
             progress = Objects.requireNonNullElse(progress, Optional.empty());
             extensions = Objects.requireNonNullElse(extensions, List.of());
             endedExtensions = Objects.requireNonNullElse(endedExtensions, List.of());
@@ -123,6 +127,7 @@ public sealed interface GroupMessage extends PeerMessage {
                     extensions,
                     endedExtensions,
                     shuttingDown,
+                    Optional.empty(),
                     Optional.empty());
         }
 

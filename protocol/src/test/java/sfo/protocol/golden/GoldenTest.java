@@ -111,6 +111,7 @@ class GoldenTest {
                                 StoredRenewals.samples(),
                                 StoredDrbd.samples(),
                                 StoredProgress.samples(),
+                                StoredTiebreaker.samples(),
                                 StoredProtection.samples())
                         .flatMap(named -> named.entrySet().stream())
                         .map(e -> new Object[] {e.getKey(), e.getValue()}));

@@ -46,7 +46,8 @@ final class StoredProgress {
                         List.of(),
                         List.of(),
                         false,
-                        Optional.of(report)),
+                        Optional.of(report),
+                        Optional.empty()),
                 "mirror-message.open-target.branch",
                 new MirrorMessage.OpenTarget(
                         "a",

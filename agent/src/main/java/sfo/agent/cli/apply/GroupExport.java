@@ -23,6 +23,7 @@ import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Route;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.Tiebreaker;
 import sfo.protocol.model.Volume;
 
 /** Exports a group in the file format of {@code sfo apply}. The file omits secrets and agent-generated IDs. */
@@ -39,6 +40,7 @@ public final class GroupExport {
                 .put("members", group.members())
                 .put("home", group.home())
                 .put("witnesses", group.witnesses())
+                .put("tiebreaker", group.tiebreaker().map(Tiebreaker::url).orElse(""))
                 .put("lease", group.lease().map(Lease::seconds).orElse(0));
         for (GroupSetting setting : GroupSetting.changedIn(group)) {
             entry.values.put(setting.key, setting.type.toFile(setting.valueIn(group)));

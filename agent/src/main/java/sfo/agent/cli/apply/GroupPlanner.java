@@ -13,6 +13,7 @@ import sfo.agent.cli.group.GroupDraft;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.GroupSetting;
 import sfo.agent.rules.definition.InterfaceRules;
+import sfo.agent.rules.definition.ProtectionRules;
 import sfo.config.load.Section;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.Cidr;
@@ -24,9 +25,12 @@ import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Names;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Terms;
+import sfo.protocol.model.Tiebreaker;
 
 /** Plans the creation of a group, or the changes of its voters and failover interfaces. */
 record GroupPlanner(ApplyPlan plan, Section file) {
+    private static final String CREDENTIALS = "tiebreaker-credentials";
+
     /** Reads the group without its resources. Invalid values are replaced by harmless placeholders. */
     static GroupDefinition read(Section file, ApplyPlan.Site site) {
         String name = file.required("group", "the group's name", text -> Names.name("group", text))
@@ -68,9 +72,16 @@ record GroupPlanner(ApplyPlan plan, Section file) {
                 .flatMap(Function.identity());
         List<String> witnesses =
                 file.values("witnesses", appliance).stream().distinct().sorted().toList();
+        // The ID is a placeholder for planning. The command chooses the real one.
+        Optional<Tiebreaker> tiebreaker = file.value(
+                        "tiebreaker",
+                        text -> Optional.of(text)
+                                .filter(given -> !given.equals("off"))
+                                .map(given -> Tiebreaker.parse(given, "0", !file.has(CREDENTIALS))))
+                .flatMap(Function.identity());
         boolean readable = !file.isFaulty();
         GroupDefinition group = new GroupDefinition(name, 1, home, members, interfaces, List.of(), List.of())
-                .on(new Terms(witnesses, lease));
+                .on(new Terms(witnesses, lease).withTiebreaker(tiebreaker));
         if (readable) {
             Section where = file.objects("interfaces").get(0);
             new GroupDraft(
@@ -89,19 +100,28 @@ record GroupPlanner(ApplyPlan plan, Section file) {
     }
 
     void plan(GroupDefinition wanted, boolean exists) {
+        String credentials = file.value(CREDENTIALS, Values::absolutePath)
+                .map(String::valueOf)
+                .orElse("");
+        if (!credentials.isEmpty() && wanted.tiebreaker().isEmpty() && !file.isFaulty()) {
+            file.problem("tiebreaker", "a share such as \"smb://nas/sfo\", because the file has " + CREDENTIALS);
+        }
         if (!exists) {
-            create(wanted);
+            file.check(() -> ProtectionRules.checked(wanted, wanted));
+            create(wanted, credentials);
         } else if (!file.isFaulty() && hasSameMembers(wanted)) {
-            file.check(() -> changeVoters(wanted));
+            file.check(() -> changeVoters(wanted, credentials));
             wanted.interfaces().forEach(this::change);
         }
     }
 
-    private void create(GroupDefinition group) {
+    private void create(GroupDefinition group, String credentials) {
         Arguments command = new Arguments("group create", group.name())
                 .with("member", group.members())
                 .with("home", group.home())
                 .with("witness", group.witnesses())
+                .with("tiebreaker", group.tiebreaker().map(Tiebreaker::url).orElse(""))
+                .with(CREDENTIALS, credentials)
                 .with("lease", group.lease().stream().map(Lease::seconds).toList());
         for (FailoverInterface slot : group.interfaces()) {
             String prefix = slot.slot().equals("fo0") ? "" : slot.slot() + "-";
@@ -146,7 +166,7 @@ record GroupPlanner(ApplyPlan plan, Section file) {
         return !file.isFaulty();
     }
 
-    private void changeVoters(GroupDefinition wanted) {
+    private void changeVoters(GroupDefinition wanted, String credentials) {
         GroupDefinition group = plan.draft;
         List<String> more = wanted.witnesses().stream()
                 .filter(witness -> !group.witnesses().contains(witness))
@@ -159,15 +179,39 @@ record GroupPlanner(ApplyPlan plan, Section file) {
         if (newLease && file.has("lease")) {
             plan.differs(Action.UPDATE, "lease", seconds(group.lease()) + " -> " + seconds(wanted.lease()));
         }
-        if (newLease || !more.isEmpty() || !fewer.isEmpty()) {
+        boolean newLogin = !credentials.isEmpty()
+                && group.tiebreaker().filter(Tiebreaker::guest).isPresent();
+        boolean newShare = (newLogin || !share(wanted).equals(share(group)))
+                && (file.has("tiebreaker") || plan.removes("tiebreaker"));
+        if (newShare && file.has("tiebreaker")) {
+            plan.differs(
+                    Action.UPDATE,
+                    "tiebreaker",
+                    share(group) + " -> " + share(wanted) + (newLogin ? ", with credentials" : ""));
+        }
+        if (newShare || newLease || !more.isEmpty() || !fewer.isEmpty()) {
             Optional<Optional<Lease>> lease = newLease ? Optional.of(wanted.lease()) : Optional.empty();
-            plan.draft = DefinitionRules.withTerms(group, new Requests.TermsChange(plan.name, lease, more, fewer))
+            plan.draft = DefinitionRules.withTerms(
+                            group,
+                            new Requests.TermsChange(
+                                    plan.name,
+                                    lease,
+                                    more,
+                                    fewer,
+                                    Optional.empty(),
+                                    newShare ? Optional.of(wanted.tiebreaker()) : Optional.empty()))
                     .settled();
             plan.run(new Arguments("group set", plan.name)
                     .with("lease", lease.map(GroupPlanner::seconds).orElse(""))
+                    .with("tiebreaker", newShare ? share(wanted) : "")
+                    .with(CREDENTIALS, newShare ? credentials : "")
                     .with("witness", more)
                     .with("no-witness", fewer));
         }
+    }
+
+    private static String share(GroupDefinition group) {
+        return group.tiebreaker().map(Tiebreaker::url).orElse("off");
     }
 
     private static String seconds(Optional<Lease> lease) {

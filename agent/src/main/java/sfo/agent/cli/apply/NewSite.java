@@ -157,8 +157,7 @@ public final class NewSite {
                         .filter(name -> appliances.contains(name) && !chosen.contains(name))
                         .toList()
                 : witnesses;
-        boolean quorum =
-                chosen.size() + voters.size() >= Math.min(3, old.voters().size());
+        boolean quorum = chosen.size() + voters.size() >= (old.terms().hasThirdVote() ? 3 : 2);
         return new Entry()
                 .put("members", chosen)
                 .put("home", self)

@@ -20,15 +20,18 @@ import sfo.agent.cli.render.Render;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.GroupSetting;
 import sfo.agent.rules.definition.InterfaceRules;
+import sfo.agent.rules.definition.ProtectionRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.AutoFailover;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
+import sfo.protocol.model.Tiebreaker;
 
 @Command(
         name = "group",
@@ -76,12 +79,17 @@ public final class GroupCommands extends CommandGroup {
         GroupForm form = new GroupForm();
 
         @picocli.CommandLine.Mixin
+        TiebreakerForm tiebreaker = new TiebreakerForm();
+
+        @picocli.CommandLine.Mixin
         SettingsForm settings = new SettingsForm(GroupSetting.AUTO_FAILOVER);
 
         @Override
         protected Answer run() {
             GroupDraft draft = new GroupWizard(session(), yes).complete(name, form);
-            GroupDefinition group = draft.checked();
+            GroupDefinition plain = draft.checked();
+            GroupDefinition group =
+                    ProtectionRules.checked(plain, plain.on(plain.terms().withTiebreaker(tiebreaker.read(session()))));
             Map<GroupSetting, String> values = settings.values(session().now());
             boolean automatic = GroupSetting.apply(
                             group, values, session().now().atZone(ZoneOffset.UTC))
@@ -95,26 +103,29 @@ public final class GroupCommands extends CommandGroup {
             Answer created = follow(
                     "group creation",
                     group.name(),
-                    news -> operations().groups().createGroup(group, operator(), news));
-            return automatic && created.exit() == ExitCode.DONE ? withAutoFailover(group.name(), created) : created;
+                    news -> tiebreaker.submit(
+                            session(), group, () -> operations().groups().createGroup(group, operator(), news)));
+            return automatic && created.exit() == ExitCode.DONE
+                    ? withAutoFailover(this, group.name(), "created", created)
+                    : created;
         }
+    }
 
-        /** Makes the same change, with the same checks, as {@code sfo group set --auto-failover on}. */
-        private Answer withAutoFailover(String group, Answer created) {
-            Answer set = session()
-                    .await(operations()
-                            .groups()
-                            .changeSettings(group, Map.of(GroupSetting.AUTO_FAILOVER, "on"), operator()));
-            return set.exit() == ExitCode.DONE
-                    ? new Answer(ExitCode.DONE, created.text() + "\n" + set.text(), created.reasons(), created.body())
-                            .besides(set.reasons())
-                    : new Answer(
-                            ExitCode.NEEDS_ATTENTION,
-                            "group " + group + " was created, but automatic failover is off: " + set.text()
-                                    + "\nAfter correcting this, run: sfo group set " + group + " --auto-failover on",
-                            set.reasons(),
-                            created.body());
-        }
+    /** Makes the same change, with the same checks, as {@code sfo group set --auto-failover on}. */
+    private static Answer withAutoFailover(Subcommand command, String group, String verb, Answer before) {
+        Answer set = command.session()
+                .await(command.operations()
+                        .groups()
+                        .changeSettings(group, Map.of(GroupSetting.AUTO_FAILOVER, "on"), command.operator()));
+        return set.exit() == ExitCode.DONE
+                ? new Answer(ExitCode.DONE, before.text() + "\n" + set.text(), before.reasons(), before.body())
+                        .besides(set.reasons())
+                : new Answer(
+                        ExitCode.NEEDS_ATTENTION,
+                        "group " + group + " was " + verb + ", but automatic failover is off: " + set.text()
+                                + "\nAfter correcting this, run: sfo group set " + group + " --auto-failover on",
+                        set.reasons(),
+                        before.body());
     }
 
     @Command(
@@ -153,7 +164,7 @@ public final class GroupCommands extends CommandGroup {
     @Command(
             name = "set",
             description = {
-                "Change a group's address, gateway, routes, NICs, MAC address, lease, witnesses, standby, automatic failover, drills or kernel servers, or"
+                "Change a group's address, gateway, routes, NICs, MAC address, lease, witnesses, tie-breaker, standby, automatic failover, drills or kernel servers, or"
                         + " remove a volume pattern.",
                 "A change of address, gateway, routes or the active appliance's NIC closes the failover interface"
                         + " briefly, and is rolled back if it fails. Clients of a removed address must reconnect.",
@@ -170,6 +181,7 @@ public final class GroupCommands extends CommandGroup {
                 "  sfo group set g1 --slot fo1 --no-gateway",
                 "  sfo group set g1 --lease 10 --witness w",
                 "  sfo group set g1 --lease off --no-witness w",
+                "  sfo group set g1 --tiebreaker smb://nas/sfo --lease 5 --auto-failover on",
                 "  sfo group set g1 --replica c",
                 "  sfo group set g1 --auto-failover on",
                 "  sfo group set g1 --drill @weekly",
@@ -209,6 +221,9 @@ public final class GroupCommands extends CommandGroup {
 
         @picocli.CommandLine.Mixin
         ReplicaForm replica = new ReplicaForm();
+
+        @picocli.CommandLine.Mixin
+        TiebreakerForm tiebreaker = new TiebreakerForm();
 
         @picocli.CommandLine.Mixin
         SettingsForm settings = new SettingsForm(GroupSetting.values());
@@ -266,10 +281,12 @@ public final class GroupCommands extends CommandGroup {
         @Override
         protected Answer run() {
             GroupDefinition group = known(group(name));
-            if (override != null && lease == null && more.isEmpty() && fewer.isEmpty()) {
-                throw new Session.Usage("--override requires --lease, --witness or --no-witness");
+            boolean quorum = lease != null || !more.isEmpty() || !fewer.isEmpty() || tiebreaker.isGiven();
+            if (override != null && !quorum) {
+                throw new Session.Usage("--override requires --lease, --tiebreaker, --witness or --no-witness");
             }
             Map<GroupSetting, String> values = settings.values(session().now());
+            boolean automatic = quorum && values.remove(GroupSetting.AUTO_FAILOVER, "on");
             boolean combinable = values.keySet().stream().noneMatch(GroupSetting::hasPreconditions);
             long alone = (replica.isGiven() ? 1 : 0)
                     + (combinable ? Math.min(1, values.size()) : values.size())
@@ -277,7 +294,7 @@ public final class GroupCommands extends CommandGroup {
                             .filter(Objects::nonNull)
                             .count();
             if (network.isGiven()) {
-                if (alone > 0 || mac != null || lease != null || !more.isEmpty() || !fewer.isEmpty()) {
+                if (alone > 0 || mac != null || quorum) {
                     throw new Session.Usage(
                             "--address, --gateway, --route and --nic cannot be combined with other changes; make one change at a time");
                 }
@@ -286,7 +303,7 @@ public final class GroupCommands extends CommandGroup {
             if (network.dryRun) {
                 throw new Session.Usage("--dry-run requires --address, --gateway, --route or --nic");
             }
-            if (alone > 0 && (alone > 1 || mac != null || lease != null || !more.isEmpty() || !fewer.isEmpty())) {
+            if (alone > 0 && (alone > 1 || mac != null || quorum)) {
                 throw new Session.Usage(
                         "--replica, " + SETTINGS
                                 + ", --no-pattern, --kernel and --no-kernel cannot be combined with other changes; make one change at a time");
@@ -307,14 +324,14 @@ public final class GroupCommands extends CommandGroup {
                 DefinitionRules.withoutPattern(group, pattern);
                 return session().await(operations().groups().forgetPattern(group.name(), pattern, operator()));
             }
-            if (lease == null && more.isEmpty() && fewer.isEmpty()) {
+            if (!quorum) {
                 return changeMac(group);
             }
             if (mac != null) {
                 throw new Session.Usage(
-                        "-m cannot be combined with --lease, --witness or --no-witness; make one change at a time");
+                        "-m cannot be combined with --lease, --tiebreaker, --witness or --no-witness; make one change at a time");
             }
-            return changeTerms(group);
+            return changeTerms(group, automatic);
         }
 
         private Answer changeInterface(GroupDefinition group) {
@@ -340,7 +357,7 @@ public final class GroupCommands extends CommandGroup {
                     "change", group.name(), news -> operations().groups().changeInterface(change, operator(), news));
         }
 
-        private Answer changeTerms(GroupDefinition group) {
+        private Answer changeTerms(GroupDefinition group, boolean automatic) {
             List<String> known = new ArrayList<>(operations().appliance().appliances());
             known.addAll(operations().appliance().witnesses());
             Requests.TermsChange change = new Requests.TermsChange(
@@ -348,8 +365,13 @@ public final class GroupCommands extends CommandGroup {
                     lease == null ? Optional.empty() : Optional.of(GroupWizard.leaseOrOff(lease)),
                     GroupDraft.witnesses(more, known),
                     List.copyOf(fewer),
-                    Overrides.reason(override));
+                    Overrides.reason(override),
+                    tiebreaker.isGiven() ? Optional.of(tiebreaker.read(session())) : Optional.empty());
             GroupDefinition changed = DefinitionRules.withTerms(group, change);
+            if (automatic) {
+                ProtectionRules.withAutoFailover(
+                        changed, Optional.of(AutoFailover.on(session().now())));
+            }
             change.override().ifPresent(any -> Overrides.showConditions(this));
             String question = "Change group " + group.name() + " to "
                     + changed.lease()
@@ -357,20 +379,30 @@ public final class GroupCommands extends CommandGroup {
                             .orElse("no lease")
                     + ", "
                     + (changed.witnesses().isEmpty()
-                            ? "no witnesses"
+                            ? changed.tiebreaker()
+                                    .map(Tiebreaker::url)
+                                    .map("the tie-breaker "::concat)
+                                    .orElse("no witnesses")
                             : "witnesses " + String.join(", ", changed.witnesses()))
                     + "?";
             if (!session().confirmed(question, yes)) {
                 return Session.unchanged();
             }
-            return follow("change", group.name(), news -> operations().groups().changeTerms(change, operator(), news));
+            Answer answer = follow(
+                    "change",
+                    group.name(),
+                    news -> tiebreaker.submit(
+                            session(), changed, () -> operations().groups().changeTerms(change, operator(), news)));
+            return automatic && answer.exit() == ExitCode.DONE
+                    ? withAutoFailover(this, group.name(), "changed", answer)
+                    : answer;
         }
 
         private Answer changeMac(GroupDefinition group) {
             FailoverInterface chosen = InterfaceRules.slot(group, slot);
             if (mac == null && !session().console.canAsk()) {
                 throw new Session.Usage(
-                        "nothing to change: expected -m MAC, --address, --gateway, --route, --nic, --lease, --witness,"
+                        "nothing to change: expected -m MAC, --address, --gateway, --route, --nic, --lease, --tiebreaker, --witness,"
                                 + " --no-witness, --replica, " + SETTINGS + ", --kernel, --no-kernel or --no-pattern");
             }
             String given = mac == null || mac.isEmpty() ? askedMac(chosen) : mac;

@@ -125,6 +125,8 @@ public final class Render {
         if (!group.witnesses().isEmpty()) {
             table.row("witnesses", String.join(", ", group.witnesses()));
         }
+        group.tiebreaker()
+                .ifPresent(share -> table.row("tie-breaker", share.url() + (share.guest() ? ", as a guest" : "")));
         group.lease().ifPresent(lease -> table.row("lease", lease(lease)));
         GroupSetting.changedIn(group).forEach(setting -> table.row(setting.key, setting.valueIn(group)));
         group.former().ifPresent(former -> table.row("previously", former(former)));
@@ -177,6 +179,9 @@ public final class Render {
         return (former.members().isEmpty() ? "" : "members " + String.join(", ", former.members()) + ", ")
                 + (former.home().isEmpty() ? "" : "home " + former.home() + ", ") + "witnesses "
                 + (former.witnesses().isEmpty() ? "none" : String.join(", ", former.witnesses()))
+                + former.tiebreaker()
+                        .map(share -> ", tie-breaker " + share.url())
+                        .orElse("")
                 + ", lease " + former.lease().map(Render::lease).orElse("none");
     }
 

@@ -99,6 +99,7 @@ public record StatusPage(
             table.row("Replicas", replicas(group)).row("Config backup", backups(group));
         }
         table.row("Failover", FailoverOutlook.of(group, status.appliance(), backups));
+        definition.tiebreaker().ifPresent(share -> table.row("Tie-breaker", share.url()));
         definition.autoFailover().ifPresent(setting -> table.row("Auto-failover", autoFailover(group)));
         if (definition.drills().isPresent() || group.drill().isPresent()) {
             table.row("Drill", drills(group));

@@ -31,6 +31,7 @@ public record Alert(Kind kind, String subject, Severity severity, String summary
         RAID_DEGRADED(0),
         DRILL_FAILED(0),
         AUTO_FAILOVER_STOPPED(0),
+        AUTO_FAILOVER_UNAVAILABLE(30),
         CERTIFICATE_EXPIRING(0),
         MONITORING_FAILED(30),
         OPERATION_ENDED(0),

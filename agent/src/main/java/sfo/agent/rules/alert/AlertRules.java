@@ -88,6 +88,14 @@ public record AlertRules(int volumeFullPercent, Duration backupInterval) {
                         .ifPresent(alerts::add);
                 found(
                                 group,
+                                ReasonCode.AUTO_FAILOVER_UNAVAILABLE,
+                                Kind.AUTO_FAILOVER_UNAVAILABLE,
+                                Severity.WARNING,
+                                "automatic failover of group %s is unavailable",
+                                "sfo status")
+                        .ifPresent(alerts::add);
+                found(
+                                group,
                                 ReasonCode.RAID_DEGRADED,
                                 Kind.RAID_DEGRADED,
                                 Severity.WARNING,

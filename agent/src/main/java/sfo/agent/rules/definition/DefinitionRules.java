@@ -218,7 +218,11 @@ public final class DefinitionRules {
         return ProtectionRules.checked(
                 d,
                 d.towards(new Terms(
-                        d.home(), d.members(), List.copyOf(witnesses), c.lease().orElse(d.lease()))));
+                        d.home(),
+                        d.members(),
+                        List.copyOf(witnesses),
+                        c.lease().orElse(d.lease()),
+                        c.tiebreaker().orElse(d.tiebreaker()))));
     }
 
     /**

@@ -25,7 +25,7 @@ public enum GroupSetting {
             "auto-failover",
             SettingType.Choice.ON_OFF,
             "off",
-            "Let the standby fail over by itself. This needs three voters, and a lease or a fence device on every member.",
+            "Let the standby fail over by itself. This needs a tie-breaker, or three voters with a lease or a fence device on every member.",
             group -> group.autoFailover().isPresent() ? "on" : "off",
             (group, value, now) -> ProtectionRules.withAutoFailover(
                     group, value.equals("on") ? Optional.of(AutoFailover.on(now.toInstant())) : Optional.empty())),

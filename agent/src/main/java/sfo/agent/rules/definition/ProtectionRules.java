@@ -14,7 +14,10 @@ public final class ProtectionRules {
     private ProtectionRules() {}
 
     /** Returns {@code after} if its volumes suit its members, and automatic failover stays safe. */
-    static GroupDefinition checked(GroupDefinition before, GroupDefinition after) {
+    public static GroupDefinition checked(GroupDefinition before, GroupDefinition after) {
+        lackingForTiebreaker(after).ifPresent(need -> {
+            throw new Invalid("group", after.name(), "a group with a tie-breaker to have " + need);
+        });
         for (Volume volume : after.mirroredVolumes()) {
             if (after.members().size() > 2 && !volume.hasManagedMirror()) {
                 throw new Invalid(
@@ -52,8 +55,8 @@ public final class ProtectionRules {
      */
     public static Optional<String> againstAutoFailover(GroupDefinition group) {
         int voters = group.members().size() + group.witnesses().size();
-        if (voters < 3) {
-            return Optional.of("it needs three voters, and the group has " + voters);
+        if (!group.terms().hasThirdVote()) {
+            return Optional.of("it needs a tie-breaker or three voters, and the group has " + voters);
         }
         for (Volume volume : group.mirroredVolumes()) {
             if (volume.bySnapshots() || volume.mirrorsAsynchronously()) {
@@ -94,5 +97,23 @@ public final class ProtectionRules {
                 .map(member -> c.out().equals(Optional.of(member)) ? c.in().get() : member)
                 .toList();
         return holders.equals(d.replicas()) ? d : d.withReplicas(holders);
+    }
+
+    /** What a group with a tie-breaker must have, and this one lacks. */
+    private static Optional<String> lackingForTiebreaker(GroupDefinition group) {
+        if (group.tiebreaker().isEmpty()) {
+            return Optional.empty();
+        }
+        if (group.members().size() != 2) {
+            return Optional.of("exactly two members; three need none, so use --tiebreaker off");
+        }
+        if (!group.witnesses().isEmpty()) {
+            return Optional.of("no witness; to replace one with the other, add --tiebreaker off or --no-witness "
+                    + group.witnesses().get(0));
+        }
+        if (group.lease().isEmpty()) {
+            return Optional.of("a lease; use --lease 5, or --tiebreaker off");
+        }
+        return group.sharedVolume().map(volume -> "no shared disk; for volume " + volume.name() + ", use a witness");
     }
 }

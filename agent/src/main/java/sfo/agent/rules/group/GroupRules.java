@@ -129,8 +129,8 @@ public final class GroupRules {
                 && beat.claim().equals(highest)
                 // A newer definition must be fetched first.
                 && beat.definitionVersion() <= state.version()
-                // The peer must be standing by: it may know the claim and still be releasing the group.
-                && beat.standingBy()
+                // The peer may know the claim and still be releasing the group.
+                && hasStoppedServing(state, beat)
                 && !beat.abstains()
                 && toldOfEveryVolume(state, beat)
                 && agreed >= confirming(state)) {
@@ -160,6 +160,20 @@ public final class GroupRules {
         return beat.mirrors().stream()
                 .filter(m -> m.sync() == Sync.SOLO)
                 .allMatch(m -> group.isSpare(beat.from()) && m.claim().generation() < group.generation());
+    }
+
+    /** Whether no client can reach the sender. */
+    public static boolean hasStoppedServing(GroupState state, Beat beat) {
+        return beat.standingBy() || TiebreakerRules.hasCeded(state, beat.from(), beat.claim());
+    }
+
+    /** Whether the sender knows the stored claim and definition, has no resources up, and has no writes of its own. */
+    public static boolean leavesNothingBehind(GroupState state, Beat beat) {
+        return beat.standingBy()
+                && beat.claim().equals(state.claim())
+                && beat.definitionVersion() <= state.version()
+                && toldOfEveryVolume(state, beat)
+                && hasNothingAlone(state.definition().orElseThrow(), beat);
     }
 
     /** The id of the claim offered to {@code to}. It is the same after a restart, because mirrors may have recorded it. */

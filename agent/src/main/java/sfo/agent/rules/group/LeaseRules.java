@@ -88,6 +88,15 @@ public final class LeaseRules {
         return Duration.ofSeconds(lease.seconds());
     }
 
+    /**
+     * How long an owner leaves a heartbeat unanswered before it turns to the tie-breaker. It is longer than an answer can
+     * normally take, and leaves time to win before the lease expires.
+     */
+    public static Duration patience(GroupDefinition group) {
+        return Duration.ofMillis(
+                Math.min(2_500, 600L * shortest(group).orElseThrow().seconds()));
+    }
+
     /** How long a voter waits after the active appliance's last heartbeat. */
     public static Duration waits(Lease lease) {
         return Timings.leaseWait(lasts(lease));

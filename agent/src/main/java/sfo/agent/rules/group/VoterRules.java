@@ -63,6 +63,14 @@ public final class VoterRules {
         List<Reason> reasons = new ArrayList<>(MaintenanceRules.outages(group, member));
         Set<String> remaining = respondingWithout(known, self, member);
         remaining.removeAll(known.abstaining());
+        if (group.tiebreaker().isPresent()
+                && ReasonCode.AUTO_FAILOVER_UNAVAILABLE.isIn(known.notes())
+                && !known.heard().isEmpty()) {
+            reasons.add(ReasonCode.MAINTENANCE_OUTAGE.warns(
+                    "stopping " + member + " now stops the clients of group " + group.name()
+                            + ": the tie-breaker is unavailable",
+                    "for the cause, run: sfo status " + group.name()));
+        }
         boolean needsMajority = group.gated()
                 || ((known.state().replicas().enforced() || !known.state().mayWriteAlone()) && !group.isSpare(member));
         if (needsMajority && group.voters().size() > 2 && !GroupRules.isMajority(group, remaining)) {

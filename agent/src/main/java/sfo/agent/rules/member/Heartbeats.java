@@ -90,6 +90,7 @@ final class Heartbeats {
             m.lease.onReleased(from);
         }
         m.lease.renew();
+        m.tiebreaker.onHeartbeat(beat, m.giver.isGiving());
         m.change.onHeartbeat(beat);
         m.replicas.stopAnnounced();
         m.stop.onHeartbeat(beat);
@@ -242,6 +243,7 @@ final class Heartbeats {
                 m.extensions.announced(),
                 m.extensions.ended(),
                 m.stop.announcesShutdown(),
-                m.progress.report());
+                m.progress.report(),
+                m.tiebreaker.ticket());
     }
 }

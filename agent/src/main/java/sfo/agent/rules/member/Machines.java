@@ -30,6 +30,7 @@ import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.replication.ReplicaVote;
 import sfo.agent.rules.member.serving.ResumeMachine;
 import sfo.agent.rules.member.serving.Sagas;
+import sfo.agent.rules.member.tiebreaker.TiebreakerMachine;
 import sfo.protocol.events.GroupEvent;
 
 /**
@@ -45,6 +46,7 @@ final class Machines {
     final ReplicaVote vote;
     final Extensions extensions;
     final LeaseMachine lease;
+    final TiebreakerMachine tiebreaker;
     final HealthMachine health;
     final Claims claims;
     final ElectionMachine election;
@@ -77,11 +79,13 @@ final class Machines {
         vote = new ReplicaVote(context, memory.vote(), liveness, replicas);
         extensions = new Extensions(context, memory.extensions(), liveness);
         lease = new LeaseMachine(context, memory.lease(), liveness, extensions);
+        tiebreaker = new TiebreakerMachine(context, memory.tiebreaker(), liveness, vote, lease);
         health = new HealthMachine(context, memory.health(), liveness, replicas, progress);
         claims = new Claims(context, liveness, vote, lease);
         election = new ElectionMachine(context, memory.election(), liveness, lease, claims);
         sagas = new Sagas(context, liveness);
-        resume = new ResumeMachine(context, memory.resume(), replicas, vote, lease, health, claims, election, sagas);
+        resume = new ResumeMachine(
+                context, memory.resume(), replicas, vote, lease, tiebreaker, health, claims, election, sagas);
         replication = new ChangeReplication(context, liveness);
         definitions = new DefinitionReceiver(context, lease, claims, election, sagas, replication);
         standby = new StandbyChange(context, liveness, replicas, replication);
@@ -89,11 +93,12 @@ final class Machines {
                 context, definedAt, liveness, vote, lease, claims, sagas, health, resume, standby, replication);
         cession = new Cession(context, liveness, replicas, lease, health, claims, election, sagas);
         preparation = new HandoverPreparation(context, liveness, replicas, health, sagas, standby, cession);
-        giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, claims, election);
+        giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, tiebreaker, claims, election);
         receiver = new HandoverReceiver(context, memory.receiver(), liveness, progress, lease, claims, sagas);
-        preflight = new Preflight(context, liveness, replicas, progress, lease, health, giver, election);
-        automatic = new AutomaticFailover(context, liveness, replicas, progress, lease, resume);
-        failover = new FailoverMachine(context, liveness, lease, claims, election, sagas, preflight, automatic);
+        preflight = new Preflight(context, liveness, replicas, progress, lease, tiebreaker, health, giver, election);
+        automatic = new AutomaticFailover(context, liveness, replicas, progress, lease, tiebreaker, resume);
+        failover = new FailoverMachine(
+                context, liveness, lease, tiebreaker, claims, election, sagas, preflight, automatic);
         escalation = new Escalation(context, health, vote, lease, preparation, automatic);
         forwarding = new Forwarding(context, liveness);
         stop = new OrderlyStop(context, liveness, replicas, vote, lease, health);
@@ -108,6 +113,7 @@ final class Machines {
                 vote.memory(),
                 lease.memory(),
                 extensions.memory(),
+                tiebreaker.memory(),
                 health.memory(),
                 election.memory(),
                 resume.memory(),

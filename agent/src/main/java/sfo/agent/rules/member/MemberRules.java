@@ -71,6 +71,12 @@ public final class MemberRules {
                 m.progress.onRead(in);
                 pollOperation(m);
             })
+            .on(Input.ShareObserved.class, (m, in) -> m.tiebreaker.onObserved(in, m.giver.isGiving()))
+            .on(Input.TokenTried.class, (m, in) -> {
+                m.tiebreaker.onTried(in);
+                m.giver.pollTiebreaker();
+                pollOperation(m);
+            })
             .on(Input.Repaired.class, (m, in) -> m.health.onRepaired(in))
             .on(Input.Reapplied.class, (m, in) -> m.health.onReapplied(in))
             .on(Input.SagaRead.class, OperatorRequests::onSagaRead)
@@ -98,6 +104,7 @@ public final class MemberRules {
         INPUTS.accept(m, input);
         m.progress.poll();
         m.vote.poll();
+        m.tiebreaker.poll(m.giver.isGiving());
         List<MemberEffect> effects = new ArrayList<>();
         if (!m.context.events().isEmpty()) {
             // A change of the journal is announced before any other effect.
@@ -138,6 +145,7 @@ public final class MemberRules {
 
     private static void onTick(Machines m) {
         Heartbeats.onTick(m);
+        m.tiebreaker.watch();
         m.giver.onTick();
         m.receiver.onTick();
         m.failover.requestVotes();

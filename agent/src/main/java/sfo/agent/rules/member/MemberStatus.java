@@ -36,18 +36,20 @@ public final class MemberStatus {
     public static GroupViews.Known known(
             Member me, GroupState journal, Memory memory, Moment now, Optional<SagaState> saga) {
         Map<String, Beat> heartbeats = memory.liveness().heartbeats();
+        Machines machines = new Machines(me, journal, memory, now, (m, signal) -> {});
         return new GroupViews.Known(
                 journal,
                 GroupRules.standing(journal, me.self(), me.boot()),
                 memory.replicas().states(),
                 List.copyOf(heartbeats.keySet()),
-                new Machines(me, journal, memory, now, (m, signal) -> {}).health.brokenResources(),
+                machines.health.brokenResources(),
                 saga,
                 waitsFor(me, journal, memory, now.nanos()),
                 heartbeats.values().stream().collect(Collectors.toMap(Beat::from, Beat::mirrors)),
                 Stream.of(
                                 automaticFailover(me, journal, memory).stream(),
-                                new Machines(me, journal, memory, now, (m, signal) -> {}).extensions.warning().stream(),
+                                machines.extensions.warning().stream(),
+                                machines.tiebreaker.warning(memory.replicas().states()).stream(),
                                 Stream.of(journal.overruled())
                                         .filter(settings -> !settings.isEmpty())
                                         .map(settings -> ChangeReplication.overruled(me.group(), me.self(), settings)))

@@ -13,6 +13,7 @@ import sfo.agent.rules.member.progress.ProgressMemory;
 import sfo.agent.rules.member.replication.ReplicaMemory;
 import sfo.agent.rules.member.replication.VoteMemory;
 import sfo.agent.rules.member.serving.ResumeMemory;
+import sfo.agent.rules.member.tiebreaker.TiebreakerMemory;
 import sfo.agent.rules.progress.StoredProgress;
 
 /**
@@ -27,6 +28,7 @@ public record Memory(
         VoteMemory vote,
         LeaseMemory lease,
         ExtensionMemory extensions,
+        TiebreakerMemory tiebreaker,
         HealthMemory health,
         ElectionMemory election,
         ResumeMemory resume,
@@ -47,6 +49,7 @@ public record Memory(
                 VoteMemory.EMPTY,
                 LeaseMemory.fresh(nanos),
                 ExtensionMemory.EMPTY,
+                TiebreakerMemory.fresh(nanos),
                 HealthMemory.fresh(nanos),
                 ElectionMemory.EMPTY,
                 ResumeMemory.fresh(nanos),

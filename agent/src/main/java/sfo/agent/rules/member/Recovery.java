@@ -30,6 +30,8 @@ final class Recovery {
         }
         m.liveness.onJournalRead();
         m.progress.onJournalRead();
+        m.tiebreaker.renewTicket();
+        m.tiebreaker.watch();
         context.emit(new MemberEffect.PublishStanding());
         context.journal().servingSaga().ifPresent(saga -> context.tellSaga(saga, new SagaRequest.Wake()));
         context.journal().openOperation().ifPresent(saga -> context.tellSaga(saga, new SagaInput.Report()));

@@ -58,7 +58,7 @@ public final class MaintenanceRules {
     /** Warns of settings that would interrupt clients while {@code member} is down, even if it is only a standby. */
     public static List<Reason> outages(GroupDefinition group, String member) {
         List<Reason> reasons = new ArrayList<>();
-        if (group.gated() && group.voters().size() == 2) {
+        if (group.gated() && group.voters().size() == 2 && group.tiebreaker().isEmpty()) {
             reasons.add(ReasonCode.MAINTENANCE_OUTAGE.warns(
                     "group " + group.name() + " has a lease and no witness, so it pauses while " + member + " is down",
                     "first add a witness or remove the lease; see: sfo group set -h"));

@@ -167,6 +167,7 @@ public final class Prerequisites {
                 .anyMatch(nic -> nic.ipvlan() || nic.noMacTest())) {
             used.put(Feature.NIC_OPTIONS, "the NIC options ipvlan and no-mac-test");
         }
+        group.tiebreaker().ifPresent(share -> used.put(Feature.TIEBREAKER, "a tie-breaker"));
         group.drills().ifPresent(schedule -> used.put(Feature.DRILLS, "scheduled drills"));
         group.units().forEach(unit -> used.put(Feature.UNITS, "the systemd units of a group"));
         if (!group.serverSettings().withNfs3Locks(false).equals(ServerSettings.DEFAULT)) {

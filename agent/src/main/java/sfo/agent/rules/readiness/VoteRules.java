@@ -9,6 +9,7 @@ import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.ReplicaRecord;
+import sfo.protocol.model.Terms;
 import sfo.protocol.peer.GroupMessage.Propose.Basis;
 
 /** Interprets a {@link ReplicaRecord} for a voter and for a candidate (ADR 0011). */
@@ -19,8 +20,8 @@ public final class VoteRules {
 
     /** What the group lacks to use the replica vote, such as "three voters"; empty if it can use the vote. */
     public static Optional<String> against(GroupDefinition group) {
-        if (group.electorates().stream().anyMatch(voters -> voters.size() < 3)) {
-            return Optional.of("three voters");
+        if (!group.agreed().stream().allMatch(Terms::hasThirdVote)) {
+            return Optional.of("three voters or a tie-breaker");
         }
         if (group.agreed().stream().anyMatch(terms -> terms.lease().isEmpty())
                 && group.autoFailover().isEmpty()) {

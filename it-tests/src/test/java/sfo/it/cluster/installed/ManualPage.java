@@ -53,9 +53,22 @@ public final class ManualPage {
                 Unchecked.get(() -> Files.readString(Distribution.CHECKOUT.resolve("agent/docs/" + path))));
     }
 
+    public static ManualPage productionWithWitness() {
+        return read("start/production.md").without("With a file share");
+    }
+
+    public static ManualPage productionWithTiebreaker() {
+        return read("start/production.md").without("With a witness");
+    }
+
     /** The part from a heading that begins with these words to the next heading. */
     public ManualPage section(String heading) {
         return new ManualPage(find("(?s)\n##+ " + Pattern.quote(heading) + "(.*?)(\n##|$)", text));
+    }
+
+    /** The page without a section, which is an alternative to another. */
+    public ManualPage without(String heading) {
+        return new ManualPage(text.replace(section(heading).text, ""));
     }
 
     public String text() {

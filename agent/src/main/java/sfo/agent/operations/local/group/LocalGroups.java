@@ -32,6 +32,7 @@ import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.peer.TiebreakerRequest.Login;
 
 /** Validates changes to groups with all members, and passes them to the group's actor. */
 public final class LocalGroups implements GroupOperations {
@@ -172,5 +173,11 @@ public final class LocalGroups implements GroupOperations {
                     ? access.prerequisites.unlessFound(change.apply(current), ReasonCode.AUTO_FAILOVER_UNSAFE, store)
                     : store.get();
         });
+    }
+
+    @Override
+    public CompletionStage<Answer> withTiebreaker(
+            GroupDefinition group, Optional<Login> login, Supplier<CompletionStage<Answer>> change) {
+        return new TiebreakerChange(part.tiebreakers(), part.runner(), access).make(group, login, change);
     }
 }

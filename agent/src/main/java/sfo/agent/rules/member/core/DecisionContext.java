@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.GroupState;
+import sfo.agent.rules.group.TiebreakerRules;
 import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.control.Answer;
 import sfo.protocol.events.GroupEvent;
@@ -121,6 +122,14 @@ public final class DecisionContext {
         return definition().members().stream()
                 .filter(member -> !member.equals(self()))
                 .toList();
+    }
+
+    /**
+     * The device with which a failover powers the appliance off unasked. A group with a tie-breaker uses none, because its
+     * standby would power off the winner of a partition.
+     */
+    public Optional<String> fenceAgent(String appliance) {
+        return me.fenceAgent(appliance).filter(any -> !TiebreakerRules.isRequired(definition()));
     }
 
     public String claimedBy() {

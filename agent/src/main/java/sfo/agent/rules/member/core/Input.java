@@ -133,6 +133,26 @@ public sealed interface Input {
      */
     record LeaseWritten(long nanos) implements Input {}
 
+    /**
+     * Answers {@link MemberEffect.WatchShare}.
+     *
+     * @param id the tie-breaker's ID
+     * @param connection a random ID that ends with the connection; empty after a fault
+     * @param present the other connections that the same server has open
+     * @param used the tokens whose directories exist
+     */
+    record ShareObserved(String id, String connection, List<String> present, List<String> used, String fault)
+            implements Input {
+        public static final ShareObserved NOTHING = failed("", "");
+
+        public static ShareObserved failed(String id, String fault) {
+            return new ShareObserved(id, "", List.of(), List.of(), fault);
+        }
+    }
+
+    /** {@code error} is empty only if this request created the token's directory. */
+    record TokenTried(MemberEffect.TryToken request, String error) implements Input {}
+
     /** The actor system is stopping. */
     record Stopped() implements Input {}
 

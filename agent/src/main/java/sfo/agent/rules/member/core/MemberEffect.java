@@ -137,6 +137,15 @@ public sealed interface MemberEffect {
     /** There is nothing more to arrange with the peers before the agent stops. */
     record ReadyToStop() implements MemberEffect {}
 
+    /** Reads the group's tie-breaker, or leaves it if the group is absent; {@link Input.ShareObserved} answers. */
+    record WatchShare(Optional<GroupDefinition> group) implements MemberEffect {}
+
+    /** Creates a token's directory once, and only over this connection; {@link Input.TokenTried} answers. */
+    record TryToken(String connection, String token, Claim claim) implements MemberEffect {}
+
+    /** Removes the directories of tokens that neither member will use again. */
+    record RemoveTokens(String connection, List<String> tokens) implements MemberEffect {}
+
     /** Logs a warning. */
     record Warn(String text) implements MemberEffect {}
 }

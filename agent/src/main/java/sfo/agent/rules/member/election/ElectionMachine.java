@@ -215,7 +215,9 @@ public final class ElectionMachine {
             return 0;
         }
         Stream<String> confirming = liveness.heartbeats().stream()
-                .filter(beat -> beat.claim().equals(highest) && beat.standingBy() && liveness.canVote(beat.from()))
+                .filter(beat -> beat.claim().equals(highest)
+                        && GroupRules.hasStoppedServing(context.journal(), beat)
+                        && liveness.canVote(beat.from()))
                 .map(Beat::from);
         return GroupRules.agreeing(context.definition(), withOwnVote(confirming));
     }

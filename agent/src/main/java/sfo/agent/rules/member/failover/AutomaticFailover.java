@@ -20,6 +20,7 @@ import sfo.agent.rules.member.liveness.PeerState;
 import sfo.agent.rules.member.progress.ProgressMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.serving.ResumeMachine;
+import sfo.agent.rules.member.tiebreaker.TiebreakerMachine;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.readiness.VoteRules;
@@ -74,6 +75,7 @@ public final class AutomaticFailover {
     private final LocalReplicas replicas;
     private final ProgressMachine progress;
     private final LeaseMachine lease;
+    private final TiebreakerMachine tiebreaker;
     private final ResumeMachine resume;
 
     public AutomaticFailover(
@@ -82,8 +84,10 @@ public final class AutomaticFailover {
             LocalReplicas replicas,
             ProgressMachine progress,
             LeaseMachine lease,
+            TiebreakerMachine tiebreaker,
             ResumeMachine resume) {
         this.lease = lease;
+        this.tiebreaker = tiebreaker;
         this.context = context;
         this.operation = context.operation();
         this.liveness = liveness;
@@ -122,7 +126,8 @@ public final class AutomaticFailover {
                 && liveness.lastMessage(beat.from())
                         .filter(last -> last.isAfter(silentFrom))
                         .isPresent());
-        if (!GroupRules.isMajority(context.definition(), agreeing)) {
+        if (!GroupRules.isMajority(context.definition(), agreeing)
+                && !(tiebreaker.mayWin() && context.isPast(silentFrom))) {
             return Optional.empty();
         }
         String evidence = active + (down ? " failed its liveness probes" : " let its lease expire") + ", and "
@@ -208,7 +213,7 @@ public final class AutomaticFailover {
                 && !VoteRules.barsAutomaticFailover(group, journal.replicas())
                 && ((LeaseRules.binds(group)
                                 && lease.extensions().delay(context.self()).isZero())
-                        || context.me().fenceAgent(active).isPresent());
+                        || context.fenceAgent(active).isPresent());
     }
 
     private List<String> successors(String active) {

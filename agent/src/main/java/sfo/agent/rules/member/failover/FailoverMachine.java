@@ -10,6 +10,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.TiebreakerRules;
 import sfo.agent.rules.member.core.Answers;
 import sfo.agent.rules.member.core.Assessment;
 import sfo.agent.rules.member.core.CurrentOperation;
@@ -25,6 +26,7 @@ import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.liveness.PeerState;
 import sfo.agent.rules.member.serving.Sagas;
+import sfo.agent.rules.member.tiebreaker.TiebreakerMachine;
 import sfo.agent.rules.readiness.FenceRules;
 import sfo.agent.rules.readiness.SpareRules;
 import sfo.agent.rules.readiness.UndoRules;
@@ -67,6 +69,7 @@ public final class FailoverMachine {
             .on(FailoverState.Fencing.class, FailoverMachine::pollFence)
             .ignore(FailoverState.Reassessing.class)
             .on(FailoverState.AwaitingLease.class, (machine, state) -> machine.awaitLease(state.takeover()))
+            .on(FailoverState.BreakingTie.class, (machine, state) -> machine.breakTie(state.takeover()))
             .on(FailoverState.Voting.class, FailoverMachine::countVotes)
             .complete();
 
@@ -74,6 +77,7 @@ public final class FailoverMachine {
     private final CurrentOperation operation;
     private final LivenessMachine liveness;
     private final LeaseMachine lease;
+    private final TiebreakerMachine tiebreaker;
     private final Claims claims;
     private final ElectionMachine election;
     private final Sagas sagas;
@@ -84,6 +88,7 @@ public final class FailoverMachine {
             DecisionContext context,
             LivenessMachine liveness,
             LeaseMachine lease,
+            TiebreakerMachine tiebreaker,
             Claims claims,
             ElectionMachine election,
             Sagas sagas,
@@ -93,6 +98,7 @@ public final class FailoverMachine {
         this.operation = context.operation();
         this.liveness = liveness;
         this.lease = lease;
+        this.tiebreaker = tiebreaker;
         this.claims = claims;
         this.election = election;
         this.sagas = sagas;
@@ -125,7 +131,7 @@ public final class FailoverMachine {
         }
         String from = preflight.failed();
         Plan plan = sagas.plan(context.definition(), from, claims.next(), List.of());
-        context.reply(requestId, Answers.plan(plan, context.me().fenceAgent(from)));
+        context.reply(requestId, Answers.plan(plan, context.fenceAgent(from)));
     }
 
     public void beginIfDue() {
@@ -207,7 +213,7 @@ public final class FailoverMachine {
         } else {
             showPassed(from, reasons, byLease);
             if (options.dryRun()) {
-                operation.finish(Answers.plan(plan, context.me().fenceAgent(from)));
+                operation.finish(Answers.plan(plan, fenceDevice(from)));
             } else if (mustFence(from) && !byLease) {
                 fence(new FailoverState.Takeover(assessment, plan, claim, false));
             } else {
@@ -261,7 +267,11 @@ public final class FailoverMachine {
     // --- Handlers for the Fencing state
 
     private boolean mustFence(String from) {
-        return context.me().fenceAgent(from).isPresent() && !operation.isIn(FailoverState.Reassessing.class);
+        return fenceDevice(from).isPresent() && !operation.isIn(FailoverState.Reassessing.class);
+    }
+
+    private Optional<String> fenceDevice(String from) {
+        return options().fence() || isOverridden() ? context.me().fenceAgent(from) : context.fenceAgent(from);
     }
 
     private boolean isPoweredOff() {
@@ -285,6 +295,9 @@ public final class FailoverMachine {
         Set<String> available = election.availableVoters(assessment.group(), from);
         if (!isOverridden() && !GroupRules.suffice(assessment.group(), available)) {
             refuse(assessment, FailoverRefusals.noMajority(assessment, available.size(), "are available", List.of()));
+            return;
+        }
+        if (refusesForTiebreaker(assessment)) {
             return;
         }
         operation.enter(new FailoverState.Fencing(unfenced, context.now().nanos()));
@@ -359,6 +372,8 @@ public final class FailoverMachine {
         } else if (!remaining.isZero()) {
             operation.enter(new FailoverState.AwaitingLease(takeover));
             operation.showRunning("lease", "Wait for the lease to expire", (remaining.toSeconds() + 1) + " s left");
+        } else if (!isOverridden() && TiebreakerRules.isRequired(assessment.group())) {
+            breakTie(takeover);
         } else if (isOverridden() || GroupRules.suffice(assessment.group(), Set.of(context.self()))) {
             claim(takeover);
         } else {
@@ -369,6 +384,27 @@ public final class FailoverMachine {
             operation.enter(new FailoverState.Voting(takeover, ballot, context.deadline(LEAST_VOTING_TIME)));
             requestVotes();
         }
+    }
+
+    // --- Handlers for the BreakingTie state
+
+    private void breakTie(FailoverState.Takeover takeover) {
+        if (hasResponded(takeover)) {
+            operation.finish(FailoverRefusals.stillResponding(takeover.assessment()));
+        } else if (!refusesForTiebreaker(takeover.assessment())) {
+            operation.enter(new FailoverState.BreakingTie(takeover));
+            tiebreaker.attempt();
+            if (tiebreaker.hasWon()) {
+                claim(takeover);
+            }
+        }
+    }
+
+    private boolean refusesForTiebreaker(Assessment assessment) {
+        Optional<Reason> refusal = tiebreaker.refusal(assessment.group()).filter(any -> !isOverridden());
+        refusal.ifPresent(reason ->
+                refuse(assessment, FailoverRefusals.because(assessment, "the tie-breaker does not allow it", reason)));
+        return refusal.isPresent();
     }
 
     // --- Handlers for the Voting state

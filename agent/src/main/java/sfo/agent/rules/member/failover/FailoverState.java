@@ -31,6 +31,9 @@ public sealed interface FailoverState extends Stage {
     /** The failed appliance's lease has not expired yet. */
     record AwaitingLease(Takeover takeover) implements FailoverState {}
 
+    /** Waiting for the tie-breaker, which replaces the vote in a pair. */
+    record BreakingTie(Takeover takeover) implements FailoverState {}
+
     /**
      * Waiting for a majority of the voters to grant the claim.
      *

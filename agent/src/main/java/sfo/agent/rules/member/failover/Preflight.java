@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.group.LeaseRules;
+import sfo.agent.rules.group.TiebreakerRules;
 import sfo.agent.rules.group.VoterRules;
 import sfo.agent.rules.health.OutdatedCopies;
 import sfo.agent.rules.member.core.Assessment;
@@ -25,6 +26,7 @@ import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.liveness.PeerState;
 import sfo.agent.rules.member.progress.ProgressMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
+import sfo.agent.rules.member.tiebreaker.TiebreakerMachine;
 import sfo.agent.rules.readiness.CheckVerdict;
 import sfo.agent.rules.readiness.FailoverAdvice;
 import sfo.agent.rules.readiness.FenceRules;
@@ -53,6 +55,7 @@ public final class Preflight {
     private final LocalReplicas replicas;
     private final ProgressMachine progress;
     private final LeaseMachine lease;
+    private final TiebreakerMachine tiebreaker;
     private final HealthMachine health;
     private final HandoverGiver giver;
     private final ElectionMachine election;
@@ -63,6 +66,7 @@ public final class Preflight {
             LocalReplicas replicas,
             ProgressMachine progress,
             LeaseMachine lease,
+            TiebreakerMachine tiebreaker,
             HealthMachine health,
             HandoverGiver giver,
             ElectionMachine election) {
@@ -71,6 +75,7 @@ public final class Preflight {
         this.replicas = replicas;
         this.progress = progress;
         this.lease = lease;
+        this.tiebreaker = tiebreaker;
         this.health = health;
         this.giver = giver;
         this.election = election;
@@ -335,6 +340,9 @@ public final class Preflight {
     /** Why a failover would not get enough votes now. */
     Optional<Reason> missingVotes(Assessment assessment) {
         GroupDefinition group = assessment.group();
+        if (TiebreakerRules.isRequired(group)) {
+            return tiebreaker.refusal(group);
+        }
         Set<String> available = election.availableVoters(group, assessment.from());
         if (GroupRules.suffice(group, available) || GroupRules.suffice(group, Set.of(context.self()))) {
             return Optional.empty();
@@ -403,7 +411,7 @@ public final class Preflight {
      */
     private Answer verdict(Assessment assessment) {
         if (!context.isActive()) {
-            boolean fenced = context.me().fenceAgent(assessment.from()).isPresent();
+            boolean fenced = context.fenceAgent(assessment.from()).isPresent();
             List<Reason> reasons = isStoppedByLease(assessment, Duration.ZERO)
                     ? findingsAfterLease(assessment, false)
                     : fenced

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import sfo.agent.rules.group.GroupRules;
 import sfo.agent.rules.group.LeaseRules;
+import sfo.agent.rules.group.TiebreakerRules;
 import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.Dispatch;
@@ -18,6 +19,7 @@ import sfo.agent.rules.member.handover.GiverState.Fence;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
+import sfo.agent.rules.member.tiebreaker.TiebreakerMachine;
 import sfo.agent.rules.readiness.VoteRules;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaState;
@@ -60,6 +62,7 @@ public final class HandoverGiver {
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
     private final LeaseMachine lease;
+    private final TiebreakerMachine tiebreaker;
     private final Claims claims;
     private final ElectionMachine election;
     private GiverState state;
@@ -72,6 +75,7 @@ public final class HandoverGiver {
             LivenessMachine liveness,
             LocalReplicas replicas,
             LeaseMachine lease,
+            TiebreakerMachine tiebreaker,
             Claims claims,
             ElectionMachine election) {
         this.context = context;
@@ -81,6 +85,7 @@ public final class HandoverGiver {
         this.liveness = liveness;
         this.replicas = replicas;
         this.lease = lease;
+        this.tiebreaker = tiebreaker;
         this.claims = claims;
         this.election = election;
     }
@@ -91,6 +96,16 @@ public final class HandoverGiver {
 
     public Claim permit() {
         return memory().permit();
+    }
+
+    /** Whether a handover has released the group, and its outcome is not stored yet. A restarted agent learns that late. */
+    public boolean isGiving() {
+        return !(state instanceof GiverState.Idle)
+                || (context.journal().openOperation().isPresent()
+                        && context.journal()
+                                .openOperation()
+                                .equals(context.journal().servingSaga())
+                        && context.operation().isEmpty());
     }
 
     /** Whether {@code appliance} received the group from here too recently to have sent a config backup. */
@@ -417,11 +432,29 @@ public final class HandoverGiver {
     private void count(GiverState.Expired expired, String voter) {
         GiverState.Expired counted = expired.withVote(voter);
         state = counted;
-        if (GroupRules.suffice(context.definition(), counted.votes())) {
-            abort("the handover permit expired, and " + expired.offer().receiver() + " is confirmed down");
+        if (TiebreakerRules.isRequired(context.definition())
+                && !GroupRules.isMajority(context.definition(), counted.votes())) {
+            if (VoteRules.vouches(context.journal().replicas(), context.self(), Basis.HANDOVER)
+                    || !context.journal().replicas().enforced()) {
+                tiebreaker.attempt();
+                pollTiebreaker();
+            }
+        } else if (GroupRules.suffice(context.definition(), counted.votes())) {
+            revoke(expired);
         } else if (voter.equals(context.self())) {
             requestRevocation(expired.offer());
         }
+    }
+
+    /** Revokes the permit of a receiver that is down if the tie-breaker shows that it has not gone on alone. */
+    public void pollTiebreaker() {
+        if (state instanceof GiverState.Expired expired && !expired.votes().isEmpty() && tiebreaker.decidesAlone()) {
+            revoke(expired);
+        }
+    }
+
+    private void revoke(GiverState.Expired expired) {
+        abort("the handover permit expired, and " + expired.offer().receiver() + " is confirmed down");
     }
 
     private void requestRevocation(Offer offer) {

@@ -10,6 +10,7 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import sfo.agent.rules.group.LeaseRules;
+import sfo.agent.rules.group.TiebreakerRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Stage;
@@ -84,7 +85,7 @@ public final class LeaseMachine {
             return;
         }
         OptionalLong confirmedAt = confirmedAt();
-        if (confirmedAt.isPresent()) {
+        if (confirmedAt.isPresent() && !staysUnbound(confirmedAt.getAsLong())) {
             if (!extensions.mayBeInEffect()) {
                 // Bind only when no extension can be in effect, because an unbound appliance extends its lease without
                 // the voters' consent.
@@ -96,6 +97,20 @@ public final class LeaseMachine {
             extendFrom(context.now().nanos());
         }
         extensions.grantedUntil(state() == LeaseState.UNBOUND).ifPresent(this::extendTo);
+    }
+
+    /**
+     * With a tie-breaker, an unbound owner does not depend on its peer again until that answers promptly and has tried to
+     * reach the share. Until they have a new token, the loss of the peer would stop the clients.
+     */
+    private boolean staysUnbound(long confirmedAt) {
+        return TiebreakerRules.letsActiveDecide(context.journal())
+                && (context.isPast(confirmedAt
+                                + LeaseRules.patience(context.definition()).toNanos() / 2)
+                        || liveness.heartbeats().stream()
+                                .flatMap(beat -> beat.ticket().stream())
+                                .anyMatch(ticket -> ticket.offered().isEmpty()
+                                        && ticket.fault().isEmpty()));
     }
 
     /**
@@ -160,8 +175,15 @@ public final class LeaseMachine {
      */
     public void override(String reason) {
         if (isBound() && confirmedAt().isEmpty()) {
-            context.store((n, at) -> new GroupEvent.Leased(n, Claim.NONE, at));
+            unbind();
             context.store((n, at) -> new GroupEvent.Overridden(n, reason, at));
+        }
+    }
+
+    /** Lets this appliance renew the lease alone. Call only if no other appliance can take the group over. */
+    public void unbind() {
+        if (isBound()) {
+            context.store((n, at) -> new GroupEvent.Leased(n, Claim.NONE, at));
         }
     }
 
@@ -289,13 +311,14 @@ public final class LeaseMachine {
 
     /**
      * Whether our heartbeats may renew the owner's lease. They must not while this voter still has the group's
-     * resources, or while another appliance's lease may still be valid.
+     * resources and may serve them, or while another appliance's lease may still be valid.
      */
     public boolean mayConfirm() {
         String active = context.claim().appliance();
         return context.ownsClaim()
                 || longest().isEmpty()
-                || (context.servesNothing()
+                || ((context.servesNothing()
+                                || TiebreakerRules.hasCeded(context.journal(), context.self(), context.claim()))
                         && extensions.delay(active).isZero()
                         && memory.activeHeardAt().entrySet().stream()
                                 .filter(heard ->

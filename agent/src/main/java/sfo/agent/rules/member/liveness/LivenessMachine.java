@@ -298,7 +298,12 @@ public final class LivenessMachine {
 
     /** Whether {@code beat} acknowledges a heartbeat that this appliance sent at {@code nanos} or later. */
     public boolean acknowledges(Beat beat, long nanos) {
-        return sentAt(quotedMark(beat)).filter(at -> at - nanos >= 0).isPresent();
+        return answeredAt(beat).filter(at -> at - nanos >= 0).isPresent();
+    }
+
+    /** When this agent sent the heartbeat that {@code beat} acknowledges. */
+    public Optional<Long> answeredAt(Beat beat) {
+        return sentAt(quotedMark(beat));
     }
 
     private String quotedMark(Beat beat) {

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.TiebreakerRules;
 import sfo.agent.rules.group.VoterRules;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.MemberEffect;
@@ -75,6 +76,7 @@ public final class ReplicaVote {
      */
     public boolean lacksMajority() {
         return !mayWriteAlone()
+                && !(TiebreakerRules.letsActiveDecide(context.journal()) && context.isActive())
                 && !GroupRules.isMajority(
                         context.definition(),
                         VoterRules.voting(context.journal(), context.self(), liveness.heartbeats()));
@@ -291,6 +293,14 @@ public final class ReplicaVote {
                 && beat.replicas().equals(Optional.of(record())));
         if (GroupRules.isMajority(context.definition(), stored) && context.now().storable()) {
             store(record(), true);
+        }
+    }
+
+    /** Counts the tie-breaker in place of the peer's vote (ADR 0017). */
+    public void settleAlone() {
+        if (state() == VoteState.OUTDATING && isOwn()) {
+            store(record(), true);
+            poll();
         }
     }
 

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import sfo.agent.rules.group.GroupRules;
+import sfo.agent.rules.group.GroupRules.Standing;
 import sfo.agent.rules.health.Ladder;
 import sfo.agent.rules.health.OutdatedCopies;
 import sfo.agent.rules.member.core.Answers;
@@ -23,6 +24,7 @@ import sfo.agent.rules.member.health.HealthMachine;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.replication.ReplicaVote;
+import sfo.agent.rules.member.tiebreaker.TiebreakerMachine;
 import sfo.agent.rules.readiness.VoteRules;
 import sfo.agent.rules.saga.SagaInput;
 import sfo.agent.rules.saga.SagaState;
@@ -60,6 +62,7 @@ public final class ResumeMachine {
     private final LocalReplicas replicas;
     private final ReplicaVote vote;
     private final LeaseMachine lease;
+    private final TiebreakerMachine tiebreaker;
     private final HealthMachine health;
     private final Claims claims;
     private final ElectionMachine election;
@@ -72,6 +75,7 @@ public final class ResumeMachine {
             LocalReplicas replicas,
             ReplicaVote vote,
             LeaseMachine lease,
+            TiebreakerMachine tiebreaker,
             HealthMachine health,
             Claims claims,
             ElectionMachine election,
@@ -82,6 +86,7 @@ public final class ResumeMachine {
         this.replicas = replicas;
         this.vote = vote;
         this.lease = lease;
+        this.tiebreaker = tiebreaker;
         this.health = health;
         this.claims = claims;
         this.election = election;
@@ -93,6 +98,11 @@ public final class ResumeMachine {
     }
 
     public void poll() {
+        if (tiebreaker.hasWon()
+                && context.standing() == Standing.UNCONFIRMED
+                && context.now().storable()) {
+            onConfirmed("the tie-breaker confirmed the claim");
+        }
         operation.stage(ResumeState.class).ifPresent(state -> POLL.accept(this, state));
     }
 
@@ -222,7 +232,9 @@ public final class ResumeMachine {
         long recorded = replicas.highestGeneration();
         long offered =
                 Math.max(context.claim().generation(), context.definition().generation()) + 1;
-        if (recorded > context.claim().generation() && (lease.isBound() || recorded == offered)) {
+        if (recorded > context.claim().generation() && tiebreaker.hasWon()) {
+            claims.store(claims.next(recorded), why);
+        } else if (recorded > context.claim().generation() && (lease.isBound() || recorded == offered)) {
             // A volume has recorded the claim of a handover offer. The voters must grant a higher claim before the
             // group can resume.
             election.requestVotes(

@@ -1,0 +1,79 @@
+package sfo.ops.tiebreaker;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import sfo.ops.api.HostException;
+import sfo.ops.exec.Durable;
+import sfo.ops.exec.SecretFile;
+import sfo.protocol.model.Tiebreaker;
+import sfo.protocol.peer.TiebreakerRequest.Login;
+
+/** Reads and stores the credentials of tie-breakers, in the format of mount.cifs and smbclient. No error quotes them. */
+public record ShareLogins(Path directory) {
+    private static final Pattern LINE = Pattern.compile("(?is)\\s*(user(?:name)?|pass(?:word)?|dom(?:ain)?)\\s*=(.*)");
+    private static final String EXPECTED =
+            "expected the lines username=NAME and password=SECRET, and optionally domain=NAME";
+
+    public static Login read(Path file) throws HostException {
+        Map<Character, String> values = new HashMap<>();
+        List<String> lines = SecretFile.lines(file);
+        for (int number = 0; number < lines.size(); number++) {
+            String line = lines.get(number).replace("\uFEFF", "");
+            Matcher entry = LINE.matcher(line);
+            boolean valid = entry.matches()
+                    ? values.put(
+                                    entry.group(1).toLowerCase(Locale.ROOT).charAt(0),
+                                    entry.group(2).strip())
+                            == null
+                    : line.isBlank() || line.strip().startsWith("#");
+            if (!valid) {
+                throw new HostException(file + ", line " + (number + 1) + ": " + EXPECTED + ", each once");
+            }
+        }
+        String user = values.getOrDefault('u', "");
+        String password = values.getOrDefault('p', "");
+        if (user.isEmpty() || password.isEmpty()) {
+            throw new HostException(file + ": " + EXPECTED);
+        }
+        int separator = user.indexOf('\\');
+        return new Login(
+                user.substring(separator + 1),
+                separator < 0 ? values.getOrDefault('d', "") : user.substring(0, separator),
+                password);
+    }
+
+    public Optional<Login> find(Tiebreaker share) throws HostException {
+        Path file = directory.resolve(share.id());
+        return Files.exists(file) ? Optional.of(read(file)) : Optional.empty();
+    }
+
+    public void store(Tiebreaker share, Login login) throws HostException {
+        try {
+            Files.createDirectories(directory);
+            SecretFile.write(
+                    directory.resolve(share.id()),
+                    "username=" + login.user() + "\ndomain=" + login.domain() + "\npassword=" + login.password()
+                            + "\n");
+        } catch (IOException e) {
+            throw new HostException("cannot store the credentials in " + directory + ": " + e, e);
+        }
+    }
+
+    public void forget(Tiebreaker share) throws HostException {
+        try {
+            if (Files.isDirectory(directory)) {
+                Durable.delete(directory.resolve(share.id()));
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot remove the credentials from " + directory + ": " + e, e);
+        }
+    }
+}
