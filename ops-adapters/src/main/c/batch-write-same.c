@@ -62,9 +62,14 @@ static bool write_batch(void) {
 
 /* tgtd already considers the command successful. If its changes cannot be stored, the command must not complete. */
 static void end_run(void) {
-    for (bool first = true; !write_batch() || (run.unflushed && fsync(run.fd) != 0); first = false) {
+    for (bool first = true; !write_batch(); first = false) {
         if (first) fprintf(stderr, "simple-failover: a command is waiting, because its change cannot be stored: %m\n");
         sleep(1);
+    }
+    /* A failed flush may have lost any batch, and the next would not report that. Initiators repeat unanswered commands. */
+    if (run.unflushed && fsync(run.fd) != 0) {
+        fprintf(stderr, "simple-failover: disconnecting the initiators, because fsync failed: %m\n");
+        _exit(1);
     }
     run.unflushed = false;
     free(run.batch);
@@ -80,6 +85,7 @@ ssize_t pwrite(int fd, const void *data, size_t size, off_t offset) {
             /* This call fails the command, so its earlier blocks may be dropped. */
             run.size = 0;
             run.source = NULL;
+            run.unflushed = false;
             return -1;
         }
         memcpy(run.batch + run.size, data, size);
@@ -126,7 +132,7 @@ int fallocate(int fd, int mode, off_t offset, off_t size) {
     int result = REAL(fallocate)(plain, mode, offset, size), error = errno;
     close_plain(plain, fd);
     run.fd = fd;
-    run.unflushed = true;
+    run.unflushed |= result == 0;
     if (is_unproved()) end_run();
     errno = error;
     return result;

@@ -14,6 +14,7 @@ import sfo.ops.share.ServerHost;
 /** A session of libiscsi with LUN 1 of a target, for commands that QEMU cannot send. Results are SCSI status codes. */
 public final class Initiator implements AutoCloseable {
     static final int CHECK_CONDITION = 2;
+    private static final int NO_REPLY = -1;
 
     private final NativeLibrary library = NativeLibrary.getInstance("iscsi");
     private final Pointer session;
@@ -66,8 +67,7 @@ public final class Initiator implements AutoCloseable {
 
     private int status(String function, Object... arguments) {
         Pointer task = pointer(function, arguments);
-        assertThat(task).as("the reply to %s", function).isNotNull();
-        return task.getInt(0);
+        return task == null ? NO_REPLY : task.getInt(0);
     }
 
     private Pointer pointer(String function, Object... arguments) {

@@ -142,4 +142,22 @@ class FlushCountTest extends ServedDisk {
         assertThat(tree.get("link")).containsEntry("owner", "1234");
         assertThat(tree.getOrDefault("other", Map.of())).doesNotContainValue("unflushed");
     }
+
+    /** The disk may have dropped its cache, so a second flush that succeeds would prove nothing. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anIscsiCommandIsNotAcknowledgedAfterAFailedFlush(boolean unmap) throws Exception {
+        require("strace");
+        serve("ext4", ServerSettings.DEFAULT);
+        try (Initiator initiator = new Initiator(host, "iqn.2024-07.test:one", IscsiTarget.iqn("g1", "vm"))) {
+            sh("""
+                    for pid in $0; do
+                        [ "$(cat /proc/$pid/comm)" = tgtd ] || continue
+                        strace -f -e trace=fsync -e inject=fsync:error=EIO:when=1 -p $pid >trace 2>&1 &
+                        until grep -qs attached trace; do kill -0 $!; sleep 0.1; done
+                    done""", String.join(" ", host.processes()));
+
+            assertThat(unmap ? initiator.unmap(2) : initiator.fill((byte) 7, 64)).isNotZero();
+        }
+    }
 }
