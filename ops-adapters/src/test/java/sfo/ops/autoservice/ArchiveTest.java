@@ -334,4 +334,21 @@ class ArchiveTest {
         createVolume();
         assertRefused(service(Kind.TIER, "local"));
     }
+
+    /** Shortens rsync's time limit for silence, and makes the file slower to read than that. */
+    @Test
+    void checksumsMayTakeLongerThanTheTimeLimit() throws Exception {
+        assumeTrue(Exec.find("strace").isPresent(), "needs strace");
+        Path source = write("tank/scan", "new");
+        script("rsync", """
+                case "$*" in *--checksum*)
+                    for word; do shift; [ "$word" != --timeout=300 ] || word=--timeout=1; set -- "$@" "$word"; done
+                    exec strace -o /dev/null -P %s -e inject=read:delay_enter=4s %2$s "$@";;
+                esac
+                exec %2$s "$@"
+                """.formatted(source, Exec.find("rsync").orElseThrow()));
+
+        assertThat(tier("local")).isEqualTo(1);
+        assertThat(archived("scan")).hasContent("new");
+    }
 }

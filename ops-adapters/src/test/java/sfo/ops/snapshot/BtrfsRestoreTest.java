@@ -66,4 +66,23 @@ class BtrfsRestoreTest extends RestoreContract {
         restore("/");
         assertThat(dump()).isEqualTo(then);
     }
+
+    @Test
+    void aRestoreOnAFullVolumeEndsWithinItsCommand() throws Exception {
+        onVolume("head -c 8M /dev/urandom >data/docs/large");
+        snapshot();
+        String then = dump();
+        onVolume("""
+                head -c 8M /dev/urandom >data/docs/large
+                n=0
+                for size in 128M 8M 1M 64K 4K; do
+                    while fallocate -l $size fill-$((n += 1)) 2>/dev/null; do :; done
+                    sync -f .
+                done""");
+
+        restore(request(SNAPSHOT, "/data", "/data", true));
+
+        assertThat(offline()).isEmpty();
+        assertThat(dump()).isEqualTo(then);
+    }
 }
