@@ -205,7 +205,7 @@ final class Mirror {
     }
 
     void distrust(Participant replica, boolean ahead) {
-        group.restores.onDistrusted(replica);
+        group.restores.onDistrusted();
         if (ahead) {
             close(replica);
             replica.copy.setSync(Sync.SOLO, replica.node.wall());

@@ -146,15 +146,17 @@ final class Restores {
         return restored;
     }
 
-    void onDistrusted(Participant replica) {
-        rolledBack.remove(replica);
+    /** The next resync compares both copies of the pair in full. */
+    void onDistrusted() {
+        rolledBack.clear();
     }
 
     /** Called when a resync begins to overwrite the replica. No excuse suspends these checks. */
     void checkOverwrite(Participant replica, Participant primary, Claim claim) {
         Sync sync = replica.copy.sync;
-        if (rolledBack.remove(replica) && sync != Sync.SOLO && sync != Sync.NEW && sync != Sync.INCONSISTENT) {
-            throw new World.Violation("I4", replica.name + " was restored, and is sent only the latest changes");
+        boolean eitherRolledBack = rolledBack.removeAll(List.of(replica, primary));
+        if (eitherRolledBack && sync != Sync.SOLO && sync != Sync.NEW && sync != Sync.INCONSISTENT) {
+            throw new World.Violation("I4", replica.name + " is sent only the latest changes after a restore");
         }
         long lost = replica.copy.data.stream()
                 .filter(record -> acknowledged.contains(record) && !primary.copy.data.contains(record))
