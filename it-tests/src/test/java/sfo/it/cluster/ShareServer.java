@@ -91,7 +91,7 @@ public final class ShareServer {
 
     /** The sessions, as {@code smbstatus --json} reports them. */
     public String sessions() {
-        return sh("smbstatus -s HOME/smb.conf --processes --json");
+        return sh("smbstatus -s HOME/smb.conf --shares --json");
     }
 
     public void signal(String signal) {
