@@ -28,7 +28,14 @@ public record Demotion(boolean keepsRole, boolean served) implements Rule {
             decision = Thaw.after(decision.run(Command.REQUIRE_UNUSED), facts);
         }
         decision = decision.runIf(facts.is(DrbdStatus::isPrimary), Command.DEMOTE);
-        return keepsRole ? decision : decision.store(demoted(decision.applyTo(facts)));
+        if (keepsRole) {
+            return decision;
+        }
+        MirrorRecord next = demoted(decision.applyTo(facts));
+        // A disk that has failed before any client was served has gained no writes of its own.
+        return restoresPrior(facts) && next.sync() != Sync.SOLO
+                ? decision.store(next).clear(Marker.FAILED_ALONE)
+                : decision.store(next);
     }
 
     private static boolean isHeld(DrbdFacts facts) {
