@@ -178,6 +178,23 @@ final class DrbdGroup {
         }
     }
 
+    /** Promotes the standby in a failover that fails before it serves, and returns the claim. */
+    void rollBackFailover(Runnable failure) {
+        Member standby = standby();
+        if (!standby.responds()
+                || standby.resource.isConnected()
+                || standby.record.role() == Role.PRIMARY
+                || !PROMOTABLE.contains(standby.observe().sync())) {
+            return;
+        }
+        standby.apply(new Promotion(new Claim(claim.generation() + 1, standby.name, "0123"), false));
+        failure.run();
+        standby.observe();
+        if (standby.record.role() == Role.PRIMARY) {
+            standby.apply(new Demotion(false, false));
+        }
+    }
+
     /** Serves the owner's restored disk on purpose, after the agents have found that the replica is ahead of it. */
     void acceptOlderData() {
         forfeited |= kernels.acknowledged & ~owner.resource.platter.data;
@@ -236,7 +253,7 @@ final class DrbdGroup {
         }
     }
 
-    private boolean isHealthy() {
+    boolean isHealthy() {
         return serving
                 && owner.facts().is(DrbdStatus::isEqual)
                 && owner.observe().sync() == Sync.REPLICATING

@@ -53,6 +53,14 @@ class DrbdModelTest {
                 KERNELS,
                 KERNELS,
                 AGENTS)),
+        ROLLBACK(List.of(
+                AGENTS,
+                new Step<>("the link fails", group -> group.kernels.unplug()),
+                AGENTS,
+                new Step<>("a failover rolls back", group -> group.rollBackFailover(() -> {})),
+                AGENTS,
+                new Step<>("the link returns", group -> group.kernels.plug()),
+                AGENTS)),
         RESTART_AND_MOVE(List.of(
                 AGENTS,
                 new Step<>("the agent of a stops", group -> group.a.agentRuns = false),
@@ -108,7 +116,7 @@ class DrbdModelTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"RESYNC, true", "RESYNC, false", "RESTART_AND_MOVE, true", "RESTART_AND_MOVE, false"})
+    @CsvSource({"RESYNC, true", "RESYNC, false", "ROLLBACK, true", "RESTART_AND_MOVE, true", "RESTART_AND_MOVE, false"})
     void noPairOfFaultsLosesAWriteOrPreventsRecovery(Script script, boolean holdsWrites) {
         assertThat(pairs(Engine.PRODUCT, script, holdsWrites).verify()).isGreaterThan(5000);
     }
@@ -198,6 +206,25 @@ class DrbdModelTest {
         group.waitAMinute();
         assertThat(group.move()).isTrue();
         group.checkWrites();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDiskThatFailsInAFailoverThatRollsBackIsResyncedWithoutAnOperator(boolean metadata) {
+        DrbdGroup group = new DrbdGroup(Engine.PRODUCT, true);
+        group.kernels.unplug();
+        group.rollBackFailover(metadata ? group.b.resource::breakMetadata : group.b.resource::failDisk);
+        group.b.resource.repairDisk();
+        group.kernels.plug();
+
+        for (int round = 0; round < 4; round++) {
+            group.waitAMinute();
+            SETTLE.action().accept(group);
+        }
+
+        assertThat(group.isHealthy()).isTrue();
+        group.checkWrites();
+        group.checkRecovery();
     }
 
     /** Restores one member's disk and data directory, after a write that the backup lacks. */

@@ -424,10 +424,11 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
      */
     private static void retryDisk(DrbdVolume side, Volume volume) throws HostException {
         if (side.isRetryDue()
-                && side.file.need().role() == Role.SECONDARY
                 && side.reported
                         .filter(now -> now.isDetached() && !now.isPrimary())
-                        .isPresent()) {
+                        .isPresent()
+                && DiskRetry.isReplica(
+                        side.file.need(), marker -> side.marker(marker).isSet())) {
             try {
                 new DrbdHost(side, volume, Call.within(REATTACH_TIMEOUT)).apply(new DiskRetry());
             } catch (HostException e) {
