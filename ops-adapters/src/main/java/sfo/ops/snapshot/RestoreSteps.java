@@ -248,6 +248,14 @@ record RestoreSteps(
         if (free < changes.growth()) {
             throw noRoom("the restored data", changes.growth(), free, grow);
         }
+        // Unlike ext4, a file system that copies on write keeps no blocks for root.
+        if (!catalog.savesFiles() && free < changes.growth() + RESERVE) {
+            throw noRoom(
+                    "the restore with its log",
+                    changes.growth() + RESERVE,
+                    free,
+                    "destroy another snapshot, or enlarge the volume");
+        }
         if (replaces && free < toSave && !request.acceptLoss()) {
             throw noRoom(
                     "saving what the restore replaces",

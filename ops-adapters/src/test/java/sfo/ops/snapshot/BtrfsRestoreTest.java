@@ -6,6 +6,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.protocol.model.ReasonCode;
 
 class BtrfsRestoreTest extends RestoreContract {
     @Override
@@ -67,22 +68,36 @@ class BtrfsRestoreTest extends RestoreContract {
         assertThat(dump()).isEqualTo(then);
     }
 
-    @Test
-    void aRestoreOnAFullVolumeEndsWithinItsCommand() throws Exception {
-        onVolume("head -c 8M /dev/urandom >data/docs/large");
-        snapshot();
-        String then = dump();
-        onVolume("""
-                head -c 8M /dev/urandom >data/docs/large
-                n=0
+    private void fillExcept(String free) {
+        onVolume("fallocate -l " + free + """
+                 spare
                 for size in 128M 8M 1M 64K 4K; do
                     while fallocate -l $size fill-$((n += 1)) 2>/dev/null; do :; done
                     sync -f .
-                done""");
+                done
+                rm spare; sync -f .""");
+    }
+
+    @Test
+    void aRestoreOnANearlyFullVolumeEndsWithinItsCommand() throws Exception {
+        onVolume("head -c 8M /dev/urandom >data/docs/large");
+        snapshot();
+        String then = dump();
+        onVolume("head -c 8M /dev/urandom >data/docs/large");
+        fillExcept("1088K");
 
         restore(request(SNAPSHOT, "/data", "/data", true));
 
         assertThat(offline()).isEmpty();
         assertThat(dump()).isEqualTo(then);
+    }
+
+    @Test
+    void aRestoreWithoutRoomForItsLogIsRefused() throws Exception {
+        snapshot();
+        onVolume("echo new >data/docs/letter");
+        fillExcept("128K");
+
+        assertRefused(ReasonCode.RESTORE_NO_ROOM, () -> attempt(request(SNAPSHOT, "/data", "/data", true)));
     }
 }
