@@ -48,6 +48,24 @@ public final class ShareChecks {
             if (fault.isPresent()) {
                 throw new HostException("share " + share.name() + ": " + fault.get());
             }
+            requireNoLinkToRecords(share, mounts);
+        }
+    }
+
+    /** A client may have made the link. The agent's records include password hashes and the servers' state. */
+    private static void requireNoLinkToRecords(Share share, Map<String, String> mounts) throws HostException {
+        Path directory = ShareDirectories.of(share, mounts);
+        try {
+            Path real = directory.toRealPath();
+            Path root =
+                    Path.of(Objects.requireNonNull(mounts.get(share.volume()))).toRealPath();
+            boolean hasRecords = real.getNameCount() <= root.getNameCount() || (real + "/").contains("/.sfo/");
+            if (hasRecords && !real.equals(root.resolve(share.directory()).normalize())) {
+                throw new HostException("share " + share.name() + ": " + directory + " is a symbolic link to " + real
+                        + ", which contains the agent's records; share another directory");
+            }
+        } catch (IOException e) {
+            throw new HostException("share " + share.name() + ": " + directory + " cannot be read: " + e, e);
         }
     }
 
