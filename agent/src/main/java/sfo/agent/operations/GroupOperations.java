@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import sfo.agent.rules.definition.GroupSetting;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
@@ -59,4 +60,7 @@ public interface GroupOperations {
      */
     CompletionStage<Answer> withTiebreaker(
             GroupDefinition group, Optional<Login> login, Supplier<CompletionStage<Answer>> change);
+
+    /** Tests whether the change could be made here now, and changes nothing. */
+    CompletionStage<Answer> checkChange(String group, UnaryOperator<GroupDefinition> change);
 }

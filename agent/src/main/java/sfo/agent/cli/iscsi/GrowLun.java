@@ -1,7 +1,9 @@
 package sfo.agent.cli.iscsi;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Sizes;
 import sfo.agent.rules.definition.GrowthRules;
@@ -17,15 +19,22 @@ final class GrowLun extends OnLun {
     @Option(names = "--size", required = true, paramLabel = "SIZE", description = Sizes.GROWN_HELP)
     String size = "";
 
+    @Mixin
+    DryRun dryRun = new DryRun();
+
     @Override
     protected Answer run() {
         GroupDefinition definition = definition();
         int number = number(definition);
         long bytes = Sizes.grown(size, GrowthRules.lun(definition, name, number).bytes());
         GrowthRules.withLunSize(definition, name, number, bytes);
-        String question = "Grow LUN " + number + " of target " + name + " to " + GrowthRules.shown(bytes)
-                + "? This cannot be undone. The target's initiators pause until they have logged in again.";
-        return session().confirmed(question, yes)
+        String plan = "Grow LUN " + number + " of target " + name + " to " + GrowthRules.shown(bytes);
+        String effects = " This cannot be undone. The target's initiators pause until they have logged in again.";
+        if (dryRun.on) {
+            return DryRun.of(
+                    this, group, now -> GrowthRules.withLunSize(now, name, number, bytes), plan + "." + effects);
+        }
+        return session().confirmed(plan + "?" + effects, yes)
                 ? session().await(operations().growth().growLun(group, name, number, bytes, operator()))
                 : Session.unchanged();
     }

@@ -8,15 +8,19 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Sizes;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.MirrorTable;
 import sfo.agent.cli.render.Table;
+import sfo.agent.operations.TargetOperations;
+import sfo.agent.rules.definition.GrowthRules;
 import sfo.agent.rules.definition.TargetRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
@@ -105,6 +109,9 @@ public final class TargetCommands extends CommandGroup {
                 "  sfo target create g1 esx --volume tank --size 1T --client 10.77.0.0/24 --iqn iqn.2024-07.internal.example:esx"
             })
     static final class Create extends OnTarget {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Option(
                 names = "--volume",
                 paramLabel = "VOLUME",
@@ -168,19 +175,30 @@ public final class TargetCommands extends CommandGroup {
             Optional<String> chosen = Optional.ofNullable(iqn).map(IscsiTarget::iqn);
             String on = volume(volume, definition);
             List<NewLun> luns = luns(on, sizes.isEmpty() ? List.of(askedSize()) : sizes);
-            return session()
-                    .await(operations()
-                            .targets()
-                            .createTarget(
-                                    new Requests.NewTarget(
-                                            group,
-                                            name,
-                                            chosen,
-                                            luns,
-                                            List.copyOf(initiators),
-                                            normalizedClients(clients),
-                                            chap),
-                                    operator()));
+            Requests.NewTarget target = new Requests.NewTarget(
+                    group, name, chosen, luns, List.copyOf(initiators), normalizedClients(clients), chap);
+            return dryRun.on
+                    ? preview(definition, target)
+                    : session().await(operations().targets().createTarget(target, operator()));
+        }
+
+        private Answer preview(GroupDefinition definition, Requests.NewTarget asked) {
+            IscsiTarget target = TargetRules.made(
+                    definition,
+                    asked,
+                    TargetOperations::newSerial,
+                    groups().stream().map(Views.GroupView::definition).toList());
+            List<String> admitted = target.initiators().isEmpty() ? target.clients() : target.initiators();
+            return DryRun.of(
+                    this,
+                    group,
+                    now -> TargetRules.with(now, target),
+                    "Create target " + target.iqn() + " for "
+                            + (admitted.isEmpty() ? "all initiators" : String.join(", ", admitted)) + "."
+                            + target.luns().stream()
+                                    .map(lun -> "\nLUN " + lun.number() + ": " + GrowthRules.shown(lun.bytes())
+                                            + ", in the file " + lun.path() + " of volume " + lun.volume())
+                                    .collect(Collectors.joining()));
         }
 
         private String askedSize() {

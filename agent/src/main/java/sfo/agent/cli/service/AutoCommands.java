@@ -9,9 +9,11 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Sizes;
@@ -154,6 +156,11 @@ final class AutoCommands extends CommandGroup {
             return fitting.get(0);
         }
 
+        final Answer preview(String verb, String effects) {
+            ServiceView view = found();
+            return DryRun.of(this, view.group(), verb + " " + describe(view.service()) + "." + effects);
+        }
+
         final Answer act(Requests.ServiceVerb verb) {
             ServiceView view = found();
             return session()
@@ -183,13 +190,16 @@ final class AutoCommands extends CommandGroup {
                         + " --older-than 180 --pattern \"*.iso\""
             })
     static final class Create extends Subcommand {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Parameters(index = "0", paramLabel = "GROUP", description = "The group's name.")
         String group = "";
 
         @Parameters(index = "1", paramLabel = "NAME", description = "The name of the service, unique within the group.")
         String name = "";
 
-        @picocli.CommandLine.Mixin
+        @Mixin
         Kinds kinds = new Kinds();
 
         @Option(
@@ -251,7 +261,7 @@ final class AutoCommands extends CommandGroup {
                 description = "With --sync, delete files at the destination that no longer exist on the volume.")
         boolean deletes;
 
-        @picocli.CommandLine.Mixin
+        @Mixin
         CopyOptions copy = new CopyOptions();
 
         @Option(
@@ -301,6 +311,16 @@ final class AutoCommands extends CommandGroup {
                     copy.keepDeleted(),
                     copy.secrets());
             AutoRules.with(definition, service);
+            if (dryRun.on) {
+                return DryRun.of(
+                        this,
+                        group,
+                        now -> AutoRules.with(now, service),
+                        "Schedule " + describe(service) + " at \"" + at + "\" in the time zone " + service.zone() + "."
+                                + Show.keeps(service.retention())
+                                        .map(kept -> " It keeps " + kept + ".")
+                                        .orElse(""));
+            }
             Answer answer = create(definition, service.withNewDefaults());
             // If an older agent cannot store the new defaults, create the service without them.
             return answer.exit() == ExitCode.REFUSED
@@ -328,6 +348,10 @@ final class AutoCommands extends CommandGroup {
         }
     }
 
+    private static String describe(AutoService service) {
+        return "auto-service " + service.name() + " (" + word(service.kind()) + " of volume " + service.volume() + ")";
+    }
+
     private static Optional<String> keepsDeleted(AutoService service) {
         return service.keepDeleted()
                 .filter(days -> days > 0)
@@ -348,7 +372,7 @@ final class AutoCommands extends CommandGroup {
         @Nullable
         Boolean deletes;
 
-        @picocli.CommandLine.Mixin
+        @Mixin
         CopyOptions copy = new CopyOptions();
 
         @Override
@@ -379,7 +403,7 @@ final class AutoCommands extends CommandGroup {
         @Nullable
         String group;
 
-        @picocli.CommandLine.Mixin
+        @Mixin
         Kinds kinds = new Kinds();
 
         @Override
@@ -519,8 +543,14 @@ final class AutoCommands extends CommandGroup {
             },
             footer = {"", "Example: sfo auto run g1 nightly"})
     static final class Run extends OnService {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Override
         protected Answer run() {
+            if (dryRun.on) {
+                return preview("Run", "");
+            }
             ServiceView view = found();
             return session()
                     .await(operations()
@@ -559,9 +589,14 @@ final class AutoCommands extends CommandGroup {
             description = "Enable an auto-service's schedule. Runs that were due while it was disabled are skipped.",
             footer = {"", "Example: sfo auto enable g1 nightly"})
     static final class Enable extends OnService {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Override
         protected Answer run() {
-            return act(Requests.ServiceVerb.ENABLE);
+            return dryRun.on
+                    ? preview("Enable", " The runs that it has missed are skipped.")
+                    : act(Requests.ServiceVerb.ENABLE);
         }
     }
 
@@ -570,9 +605,12 @@ final class AutoCommands extends CommandGroup {
             description = "Disable an auto-service's schedule, and stop any run in progress.",
             footer = {"", "Example: sfo auto disable g1 nightly"})
     static final class Disable extends OnService {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Override
         protected Answer run() {
-            return act(Requests.ServiceVerb.DISABLE);
+            return dryRun.on ? preview("Disable", " A run in progress is stopped.") : act(Requests.ServiceVerb.DISABLE);
         }
     }
 

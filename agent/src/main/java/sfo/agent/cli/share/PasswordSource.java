@@ -24,6 +24,13 @@ final class PasswordSource {
     @Nullable
     String file;
 
+    /** For a dry run, which does not prompt. */
+    void checkIfGiven(Session session, String user) {
+        if (file != null) {
+            read(session, user);
+        }
+    }
+
     String read(Session session, String user) {
         if (file == null) {
             return prompt(session, user);

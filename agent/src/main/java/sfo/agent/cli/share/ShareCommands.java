@@ -12,11 +12,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.ShareAccess;
 import sfo.agent.cli.render.Table;
+import sfo.agent.rules.definition.DefinitionRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
@@ -60,6 +62,9 @@ final class ShareCommands extends CommandGroup {
 
         @Option(names = "--nfs", description = "Select the NFS protocol.")
         boolean nfs;
+
+        @Mixin
+        DryRun dryRun = new DryRun();
 
         /** Returns the protocol from the options or from the only share of that name, and otherwise prompts. */
         final Share.Protocol protocol(List<Share> named) {
@@ -203,6 +208,9 @@ final class ShareCommands extends CommandGroup {
                     new Requests.NewShare(name, protocol, chosen, path, readOnly, guest, allowed, options);
             // Validate the share before sending the request.
             share.as(1);
+            if (dryRun.on) {
+                return SharePreview.of(this, definition, now -> DefinitionRules.withShares(now, List.of(share)));
+            }
             return session()
                     .await(operations()
                             .shares()
@@ -335,13 +343,11 @@ final class ShareCommands extends CommandGroup {
             Map<String, String> derived = export.paths(protocol, name);
             Optional<List<String>> allowed = given.map(list -> clients(protocol, list, staysReadOnly, derived));
             options.putAll(derived);
-            return session()
-                    .await(operations()
-                            .shares()
-                            .changeShare(
-                                    new Requests.ShareChange(
-                                            group, name, protocol, only, Optional.ofNullable(guest), allowed, options),
-                                    operator()));
+            Requests.ShareChange change =
+                    new Requests.ShareChange(group, name, protocol, only, Optional.ofNullable(guest), allowed, options);
+            return dryRun.on
+                    ? SharePreview.of(this, known(group), now -> DefinitionRules.withChanged(now, change))
+                    : session().await(operations().shares().changeShare(change, operator()));
         }
     }
 
@@ -353,6 +359,13 @@ final class ShareCommands extends CommandGroup {
         @Override
         protected Answer run() {
             Share.Protocol protocol = protocol(named(known(group)));
+            if (dryRun.on) {
+                return DryRun.of(
+                        this,
+                        group,
+                        now -> DefinitionRules.withoutShare(now, protocol, name),
+                        "Remove " + protocol + " share " + name + ". Its clients lose access. Its files are kept.");
+            }
             if (!session().confirmed("Remove " + protocol + " share " + name + " from group " + group + "?", yes)) {
                 return Session.unchanged();
             }

@@ -15,12 +15,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.Table;
 import sfo.agent.operations.UserOperations.Password;
 import sfo.agent.operations.UserOperations.UserView;
+import sfo.agent.rules.definition.UserRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupUser;
@@ -52,6 +54,18 @@ final class UserCommands extends CommandGroup {
             GroupUser.name("user", name);
             known(group);
         }
+
+        /** The dry run of a change to an existing user, who may have been added with smbpasswd. */
+        final Answer preview(String plan) {
+            Answer listed = session().await(operations().users().users(group));
+            if (!(listed.body().orElse("") instanceof List<?> users)) {
+                return listed;
+            }
+            if (users.stream().noneMatch(user -> ((UserView) user).name().equals(name))) {
+                UserRules.need(known(group), name);
+            }
+            return DryRun.of(this, group, plan);
+        }
     }
 
     private static Map<String, Optional<Long>> unixGroups(List<String> values) {
@@ -82,6 +96,9 @@ final class UserCommands extends CommandGroup {
                 "  sfo user add g1 bob --uid 1001 --password /root/bob"
             })
     static final class Add extends OnUser {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Option(
                 names = "--uid",
                 paramLabel = "ID",
@@ -138,6 +155,15 @@ final class UserCommands extends CommandGroup {
                 throw new Session.Usage("expected only one of --password, --passdb and --no-password");
             }
             Requests.NewUser user = new Requests.NewUser(group, name, Optional.ofNullable(uid), unixGroups(groups));
+            if (dryRun.on) {
+                UserRules.needUnused(known(group), name);
+                password.checkIfGiven(session(), name);
+                return DryRun.of(
+                        this,
+                        group,
+                        "Add user " + name + " to group " + group
+                                + ". Every member gets a Unix account without a shell, unless it has one of that name.");
+            }
             return session().await(operations().users().addUser(user, secret(), operator()));
         }
     }
@@ -148,11 +174,18 @@ final class UserCommands extends CommandGroup {
             footer = {"", "Example: sfo user passwd g1 alice"})
     static final class Passwd extends OnUser {
         @Mixin
+        DryRun dryRun = new DryRun();
+
+        @Mixin
         PasswordSource password = new PasswordSource();
 
         @Override
         protected Answer run() {
             validate();
+            if (dryRun.on) {
+                password.checkIfGiven(session(), name);
+                return preview("Set the SMB password of user " + name + ".");
+            }
             return session()
                     .await(operations().users().setPassword(group, name, password.read(session(), name), operator()));
         }
@@ -229,9 +262,15 @@ final class UserCommands extends CommandGroup {
             description = "Remove a user and end its SMB sessions. Its files and its Unix accounts are kept.",
             footer = {"", "Example: sfo user remove g1 alice"})
     static final class Remove extends OnUser {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Override
         protected Answer run() {
             validate();
+            if (dryRun.on) {
+                return preview("Remove user " + name + " and end its SMB sessions. Its files are kept.");
+            }
             if (!session().confirmed("Remove user " + name + " from group " + group + "?", yes)) {
                 return Session.unchanged();
             }

@@ -134,7 +134,7 @@ public final class UserRules {
      * Throws if the group has no volume for passwords, or already has the user. Like Samba, it ignores the case of
      * names.
      */
-    private static void needUnused(GroupDefinition group, String name) {
+    public static void needUnused(GroupDefinition group, String name) {
         if (group.volumes().isEmpty()) {
             throw new Invalid(
                     "group",

@@ -180,4 +180,9 @@ public final class LocalGroups implements GroupOperations {
             GroupDefinition group, Optional<Login> login, Supplier<CompletionStage<Answer>> change) {
         return new TiebreakerChange(part.tiebreakers(), part.runner(), access).make(group, login, change);
     }
+
+    @Override
+    public CompletionStage<Answer> checkChange(String group, UnaryOperator<GroupDefinition> change) {
+        return access.ifPossible(group, change, now -> CompletableFuture.completedFuture(Answer.done("")));
+    }
 }
