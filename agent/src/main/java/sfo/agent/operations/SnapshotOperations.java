@@ -10,6 +10,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
+import sfo.protocol.peer.BrowseRequest;
 import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.SnapshotRequest;
 
@@ -50,4 +51,10 @@ public interface SnapshotOperations {
 
     /** Answers the active appliance's request for a part of an image. */
     CompletionStage<byte[]> answer(String caller, ImagePartRequest request);
+
+    /** Lists a page of a directory in a snapshot. Works on any member. */
+    CompletionStage<Answer> browse(GroupDefinition group, String volume, String name, String path, String from);
+
+    /** Answers another member's request for a directory. */
+    CompletionStage<BrowseRequest.Reply> answer(String caller, BrowseRequest request);
 }

@@ -11,6 +11,7 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.peer.BrowseRequest;
 import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.SnapshotRequest;
 
@@ -70,5 +71,15 @@ final class FakeSnapshots implements SnapshotOperations {
     @Override
     public CompletionStage<byte[]> answer(String caller, ImagePartRequest request) {
         return CompletableFuture.completedFuture(new byte[] {ImagePartRequest.DATA});
+    }
+
+    @Override
+    public CompletionStage<Answer> browse(GroupDefinition group, String volume, String name, String path, String from) {
+        return done();
+    }
+
+    @Override
+    public CompletionStage<BrowseRequest.Reply> answer(String caller, BrowseRequest request) {
+        return CompletableFuture.completedFuture(new BrowseRequest.Reply(Optional.empty(), ""));
     }
 }

@@ -5,11 +5,13 @@ import java.util.List;
 import java.util.function.Consumer;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
+import sfo.protocol.control.SnapshotDirectory;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
+import sfo.protocol.peer.BrowseRequest;
 import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.SnapshotRequest;
 
@@ -92,6 +94,11 @@ public interface VolumeSnapshots {
             SnapshotRestore request, String source, Fetch fetch, boolean dryRun, Consumer<Progress> progress)
             throws HostException {
         throw new HostException("this host cannot exchange files with another");
+    }
+
+    /** Lists a directory of a snapshot, without following symbolic links. */
+    default SnapshotDirectory browse(BrowseRequest request) throws HostException {
+        throw new HostException("this host cannot list the files of a snapshot");
     }
 
     void create(String group, String volume, String id) throws HostException;

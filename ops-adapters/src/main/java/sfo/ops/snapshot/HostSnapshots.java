@@ -32,6 +32,7 @@ import sfo.ops.faults.Faults;
 import sfo.ops.volume.snapshot.Place;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Progress;
+import sfo.protocol.control.SnapshotDirectory;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.control.Views;
@@ -42,6 +43,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.SnapshotName;
 import sfo.protocol.model.Volume;
+import sfo.protocol.peer.BrowseRequest;
 import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.SnapshotRequest;
 import sfo.protocol.plan.Resource;
@@ -350,6 +352,15 @@ public final class HostSnapshots implements VolumeSnapshots, VolumeGuard {
             sender(catalog).close();
             catalog.remove(id, lock(catalog), call);
             return id;
+        });
+    }
+
+    @Override
+    public SnapshotDirectory browse(BrowseRequest request) throws HostException {
+        Catalog catalog = catalog(request.group(), request.volume());
+        return locked(catalog, "listing a snapshot", call -> {
+            requireNotTemporary(catalog, request.id());
+            return DirectoryPage.read(catalog, request, Path.of(scratch(catalog) + ".listing"), lock(catalog), call);
         });
     }
 

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -30,12 +31,14 @@ import sfo.ops.volume.snapshot.Snapshots;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
+import sfo.protocol.control.SnapshotDirectory;
 import sfo.protocol.control.SnapshotRestore;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.SnapshotName;
+import sfo.protocol.peer.BrowseRequest;
 import sfo.testing.HostTest;
 
 /**
@@ -470,5 +473,40 @@ abstract class RestoreContract extends Sandbox {
         assertThat(onVolume("cat data/docs/* other/letter")).isEqualTo("old\nnew\n");
         undo("/data/docs");
         assertThat(dump()).isEqualTo(now);
+    }
+
+    private SnapshotDirectory browse(String path, String from) throws HostException {
+        return host.browse(new BrowseRequest("g", "tank", SNAPSHOT, path, from));
+    }
+
+    @Test
+    void listsASnapshotPageByPageAndFollowsNoLink() throws Exception {
+        onVolume("mkdir data/many; touch data/many/{a,B}{100..224}; ln -s " + root + " data/out");
+        snapshot();
+        onVolume("rm -r data/many");
+
+        List<String> names = new ArrayList<>();
+        for (Optional<String> next = Optional.of(""); next.isPresent(); ) {
+            SnapshotDirectory page = browse("/data/many", next.get());
+            assertThat(page.total()).isEqualTo(250);
+            assertThat(page.entries()).hasSizeBetween(1, DirectoryPage.SIZE);
+            page.entries().forEach(entry -> names.add(entry.name()));
+            next = page.next();
+        }
+        assertThat(names)
+                .hasSize(250)
+                .doesNotHaveDuplicates()
+                .startsWith("a100")
+                .endsWith("B224");
+        assertThat(browse("/", "").entries())
+                .map(SnapshotDirectory.Entry::name)
+                .containsExactly("data", "luns", "other");
+        assertThat(browse("/data", "n").entries())
+                .map(SnapshotDirectory.Entry::type)
+                .containsExactly("link");
+        for (String path : List.of("/data/out", "/data/out/data", "/missing")) {
+            assertThatThrownBy(() -> browse(path, "")).isInstanceOf(HostException.class);
+        }
+        host.destroy("g", "tank", SNAPSHOT);
     }
 }

@@ -4,20 +4,27 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.command.CommandGroup;
+import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.MirrorTable;
 import sfo.agent.cli.render.Table;
 import sfo.agent.operations.SnapshotOperations;
+import sfo.agent.rules.definition.AutoRules;
+import sfo.agent.rules.snapshot.SnapshotRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
 
 /** {@code sfo snapshot}. */
 @Command(
@@ -26,6 +33,7 @@ import sfo.protocol.control.Views;
         subcommands = {
             SnapshotCommands.ListAll.class,
             SnapshotCommands.Create.class,
+            BrowseSnapshot.class,
             SnapshotCommands.Mount.class,
             SnapshotCommands.Unmount.class,
             RestoreSnapshot.class,
@@ -132,8 +140,26 @@ public final class SnapshotCommands extends CommandGroup {
             },
             footer = {"", "Example: sfo snapshot create g1/tank before-upgrade"})
     static final class Create extends OnSnapshot {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Override
         Answer run(SnapshotOperations snapshots, String group, String volume) {
+            if (dryRun.on) {
+                GroupDefinition definition = known(group);
+                SnapshotRules.newId(
+                        name,
+                        session().await(snapshots.list(definition, volume)).snapshots(),
+                        session().now());
+                return DryRun.of(
+                        this,
+                        group,
+                        "Take snapshot " + name + " of " + group + "/" + volume + "."
+                                + (AutoRules.hasChecksums(
+                                                definition.volume(volume).orElseThrow())
+                                        ? ""
+                                        : " It is an image of the whole volume on the active appliance."));
+            }
             session().console.onDetach("sfo: detached; the snapshot continues. See: sfo snapshot list " + group);
             return session().await(snapshots.create(group, volume, name, operator()));
         }
@@ -187,11 +213,17 @@ public final class SnapshotCommands extends CommandGroup {
             description = "Delete snapshots.",
             footer = {"", "Example: sfo snapshot destroy g1/tank before-upgrade"})
     static final class Destroy extends OnVolume {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Parameters(index = "1..*", arity = "1..*", paramLabel = "NAME", description = "The snapshots' names.")
         List<String> names = new ArrayList<>();
 
         @Override
         Answer run(SnapshotOperations snapshots, String group, String volume) {
+            if (dryRun.on) {
+                return preview(snapshots, known(group), volume);
+            }
             if (!session()
                     .confirmed(
                             "Destroy snapshot " + String.join(", ", names) + " of " + group + "/" + volume
@@ -214,6 +246,24 @@ public final class SnapshotCommands extends CommandGroup {
                 done.add(answer.text());
             }
             return Answer.done(String.join("\n", done));
+        }
+
+        private Answer preview(SnapshotOperations snapshots, GroupDefinition group, String volume) {
+            List<SnapshotView> existing =
+                    session().await(snapshots.list(group, volume)).snapshots();
+            StringBuilder plan = new StringBuilder();
+            for (String name : names) {
+                SnapshotView snapshot = SnapshotRules.named(name, existing).stream()
+                        .findFirst()
+                        .orElseThrow(() -> SnapshotRules.notFound(group.name(), volume, name));
+                Optional<Reason> needed = SnapshotRules.neededBySync(group, snapshot);
+                if (needed.isPresent()) {
+                    return Answer.refused("Request refused. No changes were made.", List.of(needed.get()));
+                }
+                plan.append("Destroy snapshot " + snapshot.name() + " of " + group.name() + "/" + volume + ", taken at "
+                        + snapshot.takenAt() + ".\n");
+            }
+            return DryRun.of(this, group.name(), plan + "This cannot be undone.");
         }
     }
 }

@@ -79,6 +79,11 @@ public final class SnapshotRules {
         return copies;
     }
 
+    public static Invalid notFound(String group, String volume, String name) {
+        return Invalid.notFound(
+                "snapshot", name, "an existing snapshot; to list them, run: sfo snapshot list " + group + "/" + volume);
+    }
+
     /** Refuses to destroy a sync service's snapshot, which is the base of its next incremental stream. */
     public static Optional<Reason> neededBySync(GroupDefinition group, SnapshotView snapshot) {
         return group.services().stream()
@@ -198,7 +203,7 @@ public final class SnapshotRules {
     }
 
     /** Accepts a path from the volume's root, or an absolute one below its mount point. */
-    static String path(String option, String text, String mountPoint) {
+    public static String path(String option, String text, String mountPoint) {
         String relative = (text + "/").startsWith(mountPoint + "/") ? "." + text.substring(mountPoint.length()) : text;
         List<String> names = List.of(normalized(relative).substring(1).split("/"));
         if (relative.isEmpty()

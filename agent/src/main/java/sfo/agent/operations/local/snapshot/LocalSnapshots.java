@@ -13,6 +13,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.slf4j.Logger;
@@ -43,6 +44,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.SnapshotName;
+import sfo.protocol.peer.BrowseRequest;
 import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.SnapshotRequest;
 
@@ -59,6 +61,7 @@ public final class LocalSnapshots implements SnapshotOperations {
     private final GroupsPart part;
     private final GroupAccess access;
     private final MemberSnapshots members;
+    private final AtomicLong requests = new AtomicLong();
 
     public LocalSnapshots(GroupsPart part, GroupAccess access, LocalPeers peers) {
         this.part = part;
@@ -76,11 +79,21 @@ public final class LocalSnapshots implements SnapshotOperations {
                         known -> access.notNow(group, known).orElseGet(() -> run(known.state(), by, work)), THREADS);
     }
 
-    private static Answer run(GroupState state, Requests.Operator by, Work work) {
+    private Answer run(GroupState state, Requests.Operator by, Work work) {
+        Answer answer = attempt(state, work);
+        LOG.info("At the request of {}: {}", by.user(), answer.text());
+        requests.incrementAndGet();
+        return answer;
+    }
+
+    /** Counts the requests that may have changed a snapshot here. */
+    public long requests() {
+        return requests.get();
+    }
+
+    private static Answer attempt(GroupState state, Work work) {
         try {
-            Answer answer = work.on(state.definition().orElseThrow(), state);
-            LOG.info("At the request of {}: {}", by.user(), answer.text());
-            return answer;
+            return work.on(state.definition().orElseThrow(), state);
         } catch (Invalid e) {
             return Answer.invalid(e);
         } catch (VolumeSnapshots.Refused e) {
@@ -119,10 +132,7 @@ public final class LocalSnapshots implements SnapshotOperations {
                     "snapshot " + name + " was not found, but " + why.text(), why.mend()));
         }
         if (copies.isEmpty()) {
-            throw Invalid.notFound(
-                    "snapshot",
-                    name,
-                    "an existing snapshot; to list them, run: sfo snapshot list " + group.name() + "/" + volume);
+            throw SnapshotRules.notFound(group.name(), volume, name);
         }
         return copies.stream()
                 .sorted(Comparator.comparing(copy -> !isHere(copy)))
@@ -201,7 +211,35 @@ public final class LocalSnapshots implements SnapshotOperations {
 
     @Override
     public CompletionStage<SnapshotRequest.Reply> answer(String caller, SnapshotRequest request) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    SnapshotRequest.Reply reply = members.answer(caller, request);
+                    if (request.verb() == SnapshotRequest.Verb.DESTROY) {
+                        requests.incrementAndGet();
+                    }
+                    return reply;
+                },
+                THREADS);
+    }
+
+    @Override
+    public CompletionStage<BrowseRequest.Reply> answer(String caller, BrowseRequest request) {
         return CompletableFuture.supplyAsync(() -> members.answer(caller, request), THREADS);
+    }
+
+    @Override
+    public CompletionStage<Answer> browse(GroupDefinition group, String volume, String name, String path, String from) {
+        Work work = (definition, state) -> {
+            String directory = SnapshotRules.path(
+                    "--path", path, access.mountPoint(group.name(), volume).toString());
+            SnapshotView snapshot = find(definition, volume, name).get(0);
+            return Answer.done(
+                    "",
+                    members.browse(
+                            snapshot.appliance().orElse(state.claim().appliance()),
+                            new BrowseRequest(group.name(), volume, snapshot.id(), directory, from)));
+        };
+        return access.snapshot(group.name()).thenApplyAsync(known -> attempt(known.state(), work), THREADS);
     }
 
     @Override

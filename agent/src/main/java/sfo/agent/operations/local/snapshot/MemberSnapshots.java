@@ -20,11 +20,13 @@ import sfo.agent.rules.group.GroupState;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.VolumeSnapshots;
+import sfo.protocol.control.SnapshotDirectory;
 import sfo.protocol.control.SnapshotView;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
+import sfo.protocol.peer.BrowseRequest;
 import sfo.protocol.peer.ImagePartRequest;
 import sfo.protocol.peer.SnapshotRequest;
 
@@ -158,6 +160,36 @@ record MemberSnapshots(GroupsPart part, GroupAccess access, LocalPeers peers) {
             return new SnapshotRequest.Reply(List.of(), Optional.empty(), "");
         } catch (HostException e) {
             return new SnapshotRequest.Reply(List.of(), Optional.empty(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    SnapshotDirectory browse(String member, BrowseRequest request) throws HostException {
+        try {
+            BrowseRequest.Reply reply = member.equals(access.self())
+                    ? answer(member, request)
+                    : peers.post(member, BrowseRequest.PATH, request, BrowseRequest.Reply.class)
+                            .join();
+            return reply.page().orElseThrow(() -> new HostException(reply.error()));
+        } catch (CompletionException e) {
+            throw new HostException(member + ": " + HelloClient.describe(e), e);
+        }
+    }
+
+    BrowseRequest.Reply answer(String caller, BrowseRequest request) {
+        try {
+            sharedVolume(caller, request.group(), request.volume(), false);
+            if (!access.snapshot(request.group())
+                    .join()
+                    .state()
+                    .definition()
+                    .orElseThrow()
+                    .members()
+                    .contains(caller)) {
+                throw new HostException("a witness cannot list files; run the command on a member");
+            }
+            return new BrowseRequest.Reply(Optional.of(part.host().snapshots().browse(request)), "");
+        } catch (HostException e) {
+            return new BrowseRequest.Reply(Optional.empty(), String.valueOf(e.getMessage()));
         }
     }
 }
