@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The gauges of {@code /metrics}. Dashboards and alert rules depend on the names and labels, so they never change. Every
+ * The gauges and counters of {@code /metrics}. Dashboards and alert rules depend on the names and labels, so they never change. Every
  * series also has the label {@code appliance}, which names the reporting appliance.
  */
 enum Metric {
@@ -40,6 +40,10 @@ enum Metric {
             "1 if an array or a pool below this appliance's copy of the volume has lost a disk", "group", "volume"),
     VOLUME_USED_BYTES("The used space of the mounted volume", "group", "volume"),
     VOLUME_SIZE_BYTES("The used space plus the space that clients can still use", "group", "volume"),
+    VOLUME_READ_BYTES_TOTAL("The data read from the mounted volume's device", "group", "volume"),
+    VOLUME_WRITTEN_BYTES_TOTAL("The data written to the mounted volume's device", "group", "volume"),
+    VOLUME_REQUESTS_TOTAL("The reads and writes of the mounted volume's device", "group", "volume"),
+    VOLUME_REQUEST_SECONDS_TOTAL("The sum of the durations of those reads and writes", "group", "volume"),
     BACKUP_VALID("1 if the newest config backup is valid", "source", "stored_on"),
     BACKUP_TIMESTAMP_SECONDS("When the newest config backup was made, if it is valid", "source", "stored_on"),
     SERVICE_LAST_RUN_SUCCESS("1 if the last finished run of the auto-service succeeded", "group", "service"),
@@ -63,6 +67,10 @@ enum Metric {
 
     String fullName() {
         return "sfo_" + name().toLowerCase(Locale.ROOT);
+    }
+
+    boolean isCounter() {
+        return name().endsWith("_TOTAL");
     }
 
     String help() {

@@ -11,6 +11,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import sfo.agent.rules.alert.Observation;
 import sfo.agent.rules.definition.UnitRules;
+import sfo.protocol.control.DeviceCounters;
 import sfo.protocol.control.Drill;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.GroupDefinition;
@@ -52,12 +53,20 @@ final class Metrics {
         for (Observation.VolumeUsage usage : seen.usage()) {
             samples.count(Metric.VOLUME_USED_BYTES, usage.usedBytes(), usage.group(), usage.volume());
             samples.count(Metric.VOLUME_SIZE_BYTES, usage.totalBytes(), usage.group(), usage.volume());
+            usage.counters().ifPresent(counters -> activity(counters, usage.group(), usage.volume()));
         }
         // Record the oldest first, so that the newest operation of each kind overwrites the earlier samples.
         seen.operations().stream()
                 .sorted(Comparator.comparing(Views.SagaView::lastStarted))
                 .forEach(this::operation);
         return samples;
+    }
+
+    private void activity(DeviceCounters counters, String... labels) {
+        samples.count(Metric.VOLUME_READ_BYTES_TOTAL, counters.readBytes(), labels);
+        samples.count(Metric.VOLUME_WRITTEN_BYTES_TOTAL, counters.writtenBytes(), labels);
+        samples.count(Metric.VOLUME_REQUESTS_TOTAL, counters.requests(), labels);
+        samples.set(Metric.VOLUME_REQUEST_SECONDS_TOTAL, counters.requestMillis() / 1000.0, labels);
     }
 
     private void member(Views.MemberView member) {

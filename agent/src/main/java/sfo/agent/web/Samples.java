@@ -1,6 +1,7 @@
 package sfo.agent.web;
 
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.InfoSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
@@ -53,7 +54,8 @@ final class Samples {
                         .help("The agent's version")
                         .dataPoint(new InfoSnapshot.InfoDataPointSnapshot(common.add("version", version)))
                         .build());
-        values.forEach((metric, series) -> all.metricSnapshot(gauge(metric, series)));
+        values.forEach((metric, series) ->
+                all.metricSnapshot(metric.isCounter() ? counter(metric, series) : gauge(metric, series)));
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         try {
             PrometheusTextFormatWriter.create().write(out, all.build());
@@ -71,5 +73,16 @@ final class Samples {
                 .value(value)
                 .build()));
         return gauge.build();
+    }
+
+    private static CounterSnapshot counter(Metric metric, Map<Labels, Double> series) {
+        CounterSnapshot.Builder counter = CounterSnapshot.builder()
+                .name(metric.fullName().replaceFirst("_total$", ""))
+                .help(metric.help());
+        series.forEach((labels, value) -> counter.dataPoint(CounterSnapshot.CounterDataPointSnapshot.builder()
+                .labels(labels)
+                .value(value)
+                .build()));
+        return counter.build();
     }
 }

@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import sfo.agent.cli.FakeOperations;
 import sfo.agent.rules.alert.Observation;
+import sfo.protocol.control.DeviceCounters;
 import sfo.protocol.control.Drill;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
@@ -131,7 +132,8 @@ class MetricsTest {
                 List.of("b"),
                 Map.of("g1", new Views.CheckView("g1", false, true, findings, Optional.empty())),
                 List.of(failedService()),
-                List.of(new Observation.VolumeUsage("g1", "tank", 40, 100)),
+                List.of(new Observation.VolumeUsage(
+                        "g1", "tank", 40, 100, Optional.of(new DeviceCounters(512, 1024, 3, 1500)))),
                 List.of(operations),
                 Instant.ofEpochSecond(2000),
                 Instant.ofEpochSecond(3000));

@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.control.ConnectedClient;
+import sfo.protocol.control.DeviceCounters;
 import sfo.protocol.control.ImageSpace;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
@@ -276,5 +277,10 @@ public interface Host {
     /** The initiators that are logged in to the target of a LUN, each with its address if the server reports one. */
     default List<String> initiators(String group, Lun lun, Call call) throws HostException {
         return List.of();
+    }
+
+    /** The counters of the device from which a volume is mounted. Empty if there is no such device, as for ZFS. */
+    default Optional<DeviceCounters> counters(String group, String volume) throws HostException {
+        return Optional.empty();
     }
 }

@@ -83,6 +83,7 @@ import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.ops.snapshot.HostSnapshots;
 import sfo.ops.snapshot.LinuxSnapshotAccess;
 import sfo.ops.snapshot.RestoreLog;
+import sfo.ops.volume.BlockStat;
 import sfo.ops.volume.Mirror;
 import sfo.ops.volume.StorageNetwork;
 import sfo.ops.volume.drbd.DrbdFiles;
@@ -91,12 +92,14 @@ import sfo.ops.volume.fs.BusyMounts;
 import sfo.ops.volume.fs.FileSystemCheck;
 import sfo.ops.volume.fs.FileSystemMount;
 import sfo.ops.volume.fs.MountedVolumes;
+import sfo.ops.volume.fs.Mounts;
 import sfo.ops.volume.fs.PoolImport;
 import sfo.ops.volume.fs.Zfs;
 import sfo.ops.volume.qemu.QemuMirror;
 import sfo.ops.volume.sendreceive.SnapshotMirror;
 import sfo.ops.volume.shared.SharedDisk;
 import sfo.protocol.control.ConnectedClient;
+import sfo.protocol.control.DeviceCounters;
 import sfo.protocol.control.ImageSpace;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views.NicView;
@@ -666,5 +669,14 @@ public final class LinuxHost implements Host, AutoCloseable {
         drbd.close();
         snapshots.close();
         ownMirror.close();
+    }
+
+    @Override
+    public Optional<DeviceCounters> counters(String group, String volume) throws HostException {
+        return Mounts.at(mountPoint(group, volume))
+                .map(mount -> Path.of(mount.source()))
+                .filter(source -> source.startsWith("/dev"))
+                .flatMap(BlockStat::directory)
+                .flatMap(BlockStat::counters);
     }
 }

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
+import sfo.protocol.control.DeviceCounters;
 
 /**
  * The kernel's I/O counters of a block device.
@@ -34,13 +35,23 @@ public record BlockStat(long requests, long millis, long sectors, long inFlight)
 
     /** Reads the counters; empty if the device is gone. */
     public static Optional<BlockStat> read(Path directory) {
+        return fields(directory)
+                .map(fields ->
+                        new BlockStat(fields[0] + fields[4], fields[3] + fields[7], fields[2] + fields[6], fields[8]));
+    }
+
+    public static Optional<DeviceCounters> counters(Path directory) {
+        return fields(directory)
+                .map(fields -> new DeviceCounters(
+                        512 * fields[2], 512 * fields[6], fields[0] + fields[4], fields[3] + fields[7]));
+    }
+
+    private static Optional<long[]> fields(Path directory) {
         try {
-            long[] fields = Stream.of(
+            return Optional.of(Stream.of(
                             Files.readString(directory.resolve("stat")).strip().split(" +", -1))
                     .mapToLong(Long::parseUnsignedLong)
-                    .toArray();
-            return Optional.of(
-                    new BlockStat(fields[0] + fields[4], fields[3] + fields[7], fields[2] + fields[6], fields[8]));
+                    .toArray());
         } catch (IOException gone) {
             return Optional.empty();
         }

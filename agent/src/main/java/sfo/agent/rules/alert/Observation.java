@@ -3,6 +3,8 @@ package sfo.agent.rules.alert;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import sfo.protocol.control.DeviceCounters;
 import sfo.protocol.control.Views;
 
 /**
@@ -24,5 +26,6 @@ public record Observation(
         Instant certificateExpiry,
         Instant authorityExpiry) {
     /** @param totalBytes the used space plus the space that clients can still use */
-    public record VolumeUsage(String group, String volume, long usedBytes, long totalBytes) {}
+    public record VolumeUsage(
+            String group, String volume, long usedBytes, long totalBytes, Optional<DeviceCounters> counters) {}
 }

@@ -62,7 +62,7 @@ class AlertRulesTest {
                 down,
                 Map.of("files", check),
                 List.of(service),
-                List.of(new Observation.VolumeUsage("files", "tank", usedPercent << 20, 100 << 20)),
+                List.of(new Observation.VolumeUsage("files", "tank", usedPercent << 20, 100 << 20, Optional.empty())),
                 operations,
                 expiry,
                 NOW.plus(Duration.ofDays(900)));

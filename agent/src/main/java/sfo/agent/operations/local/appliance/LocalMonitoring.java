@@ -38,6 +38,7 @@ import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.readiness.CheckVerdict;
 import sfo.agent.rules.readiness.HostRules;
 import sfo.agent.runtime.AgentContext;
+import sfo.ops.api.HostException;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Views;
 import sfo.protocol.model.Claim;
@@ -156,7 +157,7 @@ public final class LocalMonitoring implements MonitoringOperations {
         });
     }
 
-    private static <T> CompletableFuture<List<T>> all(Stream<CompletableFuture<Optional<T>>> stages) {
+    static <T> CompletableFuture<List<T>> all(Stream<CompletableFuture<Optional<T>>> stages) {
         List<CompletableFuture<Optional<T>>> list = stages.toList();
         return CompletableFuture.allOf(list.toArray(CompletableFuture[]::new))
                 .thenApply(done ->
@@ -193,6 +194,8 @@ public final class LocalMonitoring implements MonitoringOperations {
         long now = System.nanoTime();
         if (allHeard
                 && last.filter(found -> now - found.nanos() < FULL_CHECK.toNanos())
+                        // An outage must not be reported for minutes after its end.
+                        .filter(found -> !ReasonCode.RESOURCE_OFFLINE.isIn(found.reasons()))
                         .isEmpty()) {
             findings.put(group.name(), new Findings(now, claim, more));
             var unused = health.withFindings(answer)
@@ -226,7 +229,7 @@ public final class LocalMonitoring implements MonitoringOperations {
      * Measures the space usage of the volumes that are served here. The result is empty for a volume that does not
      * respond, a fault that the status already reports.
      */
-    private Stream<CompletableFuture<Optional<Observation.VolumeUsage>>> usage(GroupViews.Known known) {
+    Stream<CompletableFuture<Optional<Observation.VolumeUsage>>> usage(GroupViews.Known known) {
         if (known.standing() != GroupRules.Standing.HOLDS
                 || known.state().openOperation().isPresent()) {
             return Stream.empty();
@@ -254,10 +257,11 @@ public final class LocalMonitoring implements MonitoringOperations {
         return Optional.empty();
     }
 
-    private static Observation.VolumeUsage usage(String group, String volume, Path point) throws IOException {
+    private Observation.VolumeUsage usage(String group, String volume, Path point) throws IOException, HostException {
         java.nio.file.FileStore store = Files.getFileStore(point);
         long used = store.getTotalSpace() - store.getUnallocatedSpace();
-        return new Observation.VolumeUsage(group, volume, used, used + store.getUsableSpace());
+        return new Observation.VolumeUsage(
+                group, volume, used, used + store.getUsableSpace(), part.host().counters(group, volume));
     }
 
     private Stream<CompletableFuture<Optional<Views.SagaView>>> lastOperations(GroupViews.Known known) {
