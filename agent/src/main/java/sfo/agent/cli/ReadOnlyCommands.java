@@ -24,6 +24,7 @@ public final class ReadOnlyCommands {
             "check",
             "plan",
             "history",
+            "clients",
             "version",
             "group show",
             "share list",

@@ -54,7 +54,7 @@ final class SwitchCommands extends CommandGroup {
             modelTransformer = PassOptions.class,
             description = {
                 "Run a read-only command on every member of GROUP, or on every appliance, and show the answers together.",
-                "The command is one of: status, members, check, plan, history, version, group show, share list, target"
+                "The command is one of: status, members, check, plan, history, clients, version, group show, share list, target"
                         + " list, auto list, auto show, cdp show, snapshot list, backup list, backup show, backup diff, checkpoint show,"
                         + " cert show, alert list, plugin list.",
                 "The exit code is the highest of all appliances. An appliance that does not respond within 4 seconds"

@@ -39,4 +39,7 @@ public interface ShareOperations {
 
     /** Answers with a list of {@link sfo.protocol.control.ConnectedClient}. Runs on the active appliance. */
     CompletionStage<Answer> clients(String group);
+
+    /** How many {@link #clients} the active appliance lists. Empty if it does not answer within a few seconds. */
+    CompletionStage<Optional<Integer>> countClients(String group);
 }

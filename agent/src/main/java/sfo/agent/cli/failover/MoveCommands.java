@@ -66,10 +66,17 @@ final class MoveCommands {
             return answer.body().orElse("") instanceof Views.PlanView
                     ? new Answer(
                             answer.exit(),
-                            name + " can move to " + destination + ". No changes were made.",
+                            name + " can move to " + destination + ". " + clients(name) + " No changes were made.",
                             answer.reasons(),
                             answer.body())
                     : answer;
+        }
+
+        private String clients(String name) {
+            return session()
+                    .await(operations().shares().countClients(name))
+                    .map(count -> count == 1 ? "1 client is connected." : count + " clients are connected.")
+                    .orElse("The number of connected clients is unknown.");
         }
 
         private String onlyStandby(String name) {

@@ -9,8 +9,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import org.slf4j.LoggerFactory;
 import sfo.agent.group.GroupsPart;
+import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.access.HostAction;
@@ -24,12 +27,15 @@ import sfo.agent.rules.saga.Planner;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ConnectedClient;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.json.Json;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
+import sfo.protocol.peer.RemoteCommand;
 
 /** Creates and changes shares. An unusable new share is rejected. A share that breaks later is left offline. */
 public final class LocalShares implements ShareOperations {
@@ -44,8 +50,10 @@ public final class LocalShares implements ShareOperations {
 
     private final GroupsPart part;
     private final GroupAccess access;
+    private final PeerOperations peers;
 
-    public LocalShares(GroupsPart part, GroupAccess access) {
+    public LocalShares(GroupsPart part, GroupAccess access, PeerOperations peers) {
+        this.peers = peers;
         this.part = part;
         this.access = access;
     }
@@ -222,6 +230,24 @@ public final class LocalShares implements ShareOperations {
                                                     known.state().definition().orElseThrow(),
                                                     Call.within(Duration.ofSeconds(15))));
                 }));
+    }
+
+    @Override
+    public CompletionStage<Optional<Integer>> countClients(String group) {
+        return access.snapshot(group)
+                .thenApply(known -> known.state().claim().appliance())
+                .thenCompose(active -> active.equals(access.self())
+                        ? clients(group).thenApply(answer -> answer.body().map(listed -> ((List<?>) listed).size()))
+                        : peers.run(active, new RemoteCommand(List.of("clients", group, "--json"), 80))
+                                .thenApply(reply -> Optional.of(reply.output())
+                                        .filter(output -> output.exit() == ExitCode.DONE.code())
+                                        .map(output -> Json.read(output.out(), ConnectedClient[].class).length)))
+                .orTimeout(GroupAccess.LOOK.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(e -> {
+                    LoggerFactory.getLogger(LocalShares.class)
+                            .warn("Cannot count the clients of {}: {}", group, e.toString());
+                    return Optional.empty();
+                });
     }
 
     private CompletionStage<Answer> changeUnlessBlocked(
