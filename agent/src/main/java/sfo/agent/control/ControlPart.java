@@ -4,8 +4,10 @@ import akka.actor.typed.javadsl.ActorContext;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +20,10 @@ import sfo.agent.runtime.AgentContext;
 import sfo.agent.runtime.Part;
 import sfo.agent.startup.StartRefused;
 import sfo.protocol.control.ExitCode;
+import sfo.protocol.peer.BrowseRequest;
 import sfo.protocol.peer.ForwardedCommand;
 import sfo.protocol.peer.ImagePartRequest;
+import sfo.protocol.peer.MemberReport;
 import sfo.protocol.peer.RemoteCommand;
 import sfo.protocol.peer.SnapshotRequest;
 
@@ -51,30 +55,27 @@ public final class ControlPart implements Part {
                                     caller + " is not a peer of "
                                             + agent.settings().appliance() + "\n");
                 });
+        Supplier<Operations> started = awaitingStart(supplier);
         ForwardedCommands forwarded =
-                new ForwardedCommands(awaitingStart(supplier), agent.settings().run());
+                new ForwardedCommands(started, agent.settings().run());
         endpoints = List.of(
                 readOnly,
-                new PeerEndpoint<>(
+                awaiting(
                         SnapshotRequest.PATH,
                         SnapshotRequest.class,
-                        (caller, request) -> awaitingStart(supplier)
-                                .get()
-                                .snapshots()
-                                .answer(caller, request)
-                                .toCompletableFuture()
-                                .orTimeout(12, TimeUnit.SECONDS)
-                                .join()),
-                new PeerEndpoint<>(
+                        (caller, request) -> started.get().snapshots().answer(caller, request)),
+                awaiting(
                         ImagePartRequest.PATH,
                         ImagePartRequest.class,
-                        (caller, request) -> awaitingStart(supplier)
-                                .get()
-                                .snapshots()
-                                .answer(caller, request)
-                                .toCompletableFuture()
-                                .orTimeout(12, TimeUnit.SECONDS)
-                                .join()),
+                        (caller, request) -> started.get().snapshots().answer(caller, request)),
+                awaiting(
+                        BrowseRequest.PATH,
+                        BrowseRequest.class,
+                        (caller, request) -> started.get().snapshots().answer(caller, request)),
+                awaiting(
+                        MemberReport.PATH,
+                        MemberReport.Request.class,
+                        (caller, request) -> started.get().reports().answer(caller, request)),
                 new PeerEndpoint<>(
                         ForwardedCommand.PATH,
                         ForwardedCommand.class,
@@ -128,5 +129,16 @@ public final class ControlPart implements Part {
         } catch (IOException e) {
             LoggerFactory.getLogger(ControlPart.class).warn("failed to close the control socket", e);
         }
+    }
+
+    private static <Q> PeerEndpoint<Q> awaiting(
+            String path, Class<Q> type, BiFunction<String, Q, CompletionStage<?>> answer) {
+        return new PeerEndpoint<>(
+                path,
+                type,
+                (caller, request) -> answer.apply(caller, request)
+                        .toCompletableFuture()
+                        .orTimeout(12, TimeUnit.SECONDS)
+                        .join());
     }
 }

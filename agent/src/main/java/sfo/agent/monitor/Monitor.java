@@ -232,7 +232,7 @@ public final class Monitor implements AlertOperations, AutoCloseable {
         }
     }
 
-    private static Thread daemon(Runnable task, String name) {
+    static Thread daemon(Runnable task, String name) {
         Thread thread = new Thread(task, name);
         thread.setDaemon(true);
         return thread;

@@ -55,6 +55,7 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
     });
     private SharedSettings current;
     private String problem = "";
+    private volatile String url = "";
 
     private record Wiring(Settings settings, HelloClient client, Effect effect) {}
 
@@ -126,6 +127,11 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
                 thread);
     }
 
+    @Override
+    public String dashboardUrl() {
+        return url;
+    }
+
     private void exchangeOrLog() {
         try {
             exchange();
@@ -170,7 +176,7 @@ public final class SettingsSync implements SharedSettingsOperations, AutoCloseab
                 current = merged;
                 LOG.info("Stored {}", merged);
             }
-            String url = wiring.join().effect().apply(current);
+            url = wiring.join().effect().apply(current);
             problem = "";
             return new SharedSettings.Reply(current, url, "");
         } catch (IOException e) {

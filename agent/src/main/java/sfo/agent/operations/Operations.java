@@ -48,6 +48,8 @@ public interface Operations {
 
     MonitoringOperations monitoring();
 
+    ReportOperations reports();
+
     AlertOperations alerts();
 
     SharedSettingsOperations sharedSettings();

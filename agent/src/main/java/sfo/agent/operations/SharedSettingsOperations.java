@@ -22,4 +22,9 @@ public interface SharedSettingsOperations {
      */
     CompletionStage<Result> change(
             UnaryOperator<SharedSettings.Alerts> alerts, UnaryOperator<SharedSettings.Dashboard> dashboard);
+
+    /** The address of this appliance's remote dashboard; empty if it has none. */
+    default String dashboardUrl() {
+        return "";
+    }
 }

@@ -30,6 +30,7 @@ import sfo.agent.operations.MoveOperations;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PackageOperations;
 import sfo.agent.operations.PeerOperations;
+import sfo.agent.operations.ReportOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.SharedSettingsOperations;
@@ -761,5 +762,22 @@ public final class FakeOperations
     public CompletionStage<Answer> withTiebreaker(
             GroupDefinition group, Optional<Login> login, Supplier<CompletionStage<Answer>> change) {
         return change.get();
+    }
+
+    @Override
+    public CompletionStage<Answer> checkChange(String group, UnaryOperator<GroupDefinition> change) {
+        return CompletableFuture.completedFuture(groups.get(0).definition())
+                .thenApply(change)
+                .thenApply(changed -> Answer.done(""));
+    }
+
+    @Override
+    public ReportOperations reports() {
+        throw new UnsupportedOperationException("no command reads reports");
+    }
+
+    @Override
+    public CompletionStage<Optional<Integer>> countClients(String group) {
+        return CompletableFuture.completedFuture(Optional.of(2));
     }
 }

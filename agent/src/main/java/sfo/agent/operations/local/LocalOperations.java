@@ -1,5 +1,6 @@
 package sfo.agent.operations.local;
 
+import java.util.List;
 import java.util.Optional;
 import sfo.agent.group.GroupsPart;
 import sfo.agent.join.JoinService;
@@ -18,6 +19,7 @@ import sfo.agent.operations.MoveOperations;
 import sfo.agent.operations.Operations;
 import sfo.agent.operations.PackageOperations;
 import sfo.agent.operations.PeerOperations;
+import sfo.agent.operations.ReportOperations;
 import sfo.agent.operations.ServiceOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.SharedSettingsOperations;
@@ -36,7 +38,9 @@ import sfo.agent.operations.local.appliance.LocalCertificates;
 import sfo.agent.operations.local.appliance.LocalMonitoring;
 import sfo.agent.operations.local.appliance.LocalPackages;
 import sfo.agent.operations.local.appliance.LocalPeers;
+import sfo.agent.operations.local.appliance.LocalReports;
 import sfo.agent.operations.local.appliance.LocalTokens;
+import sfo.agent.operations.local.appliance.ReportLists;
 import sfo.agent.operations.local.backup.LocalBackups;
 import sfo.agent.operations.local.backup.LocalSiteRestores;
 import sfo.agent.operations.local.failover.LocalDrills;
@@ -77,6 +81,7 @@ public record LocalOperations(
         BackupOperations backups,
         SiteRestoreOperations siteRestores,
         MonitoringOperations monitoring,
+        ReportOperations reports,
         AlertOperations alerts,
         SharedSettingsOperations sharedSettings,
         Settings settings)
@@ -93,18 +98,21 @@ public record LocalOperations(
         Discovery discovery = new Discovery(part.runner(), access);
         LocalAppliance appliance = new LocalAppliance(agent, part, access, health, discovery);
         LocalVolumes volumes = new LocalVolumes(agent, part, access);
-        LocalShares shares = new LocalShares(part, access);
+        LocalPeers peers = new LocalPeers(access.self(), agent.settings().peers(), agent.helloClient());
+        LocalShares shares = new LocalShares(part, access, peers);
         LocalServices services = new LocalServices(part, access, appliance);
         LocalBackups backups = new LocalBackups(agent, part, access, health, shares);
-        LocalPeers peers = new LocalPeers(access.self(), agent.settings().peers(), agent.helloClient());
+        LocalFailovers failovers = new LocalFailovers(agent, part, access, health, discovery, actions);
+        LocalSnapshots snapshots = new LocalSnapshots(part, access, peers);
+        LocalMonitoring monitoring = new LocalMonitoring(agent, part, access, health, appliance, services, backups);
         return new LocalOperations(
                 appliance,
                 new LocalGroups(part, access, new MemberChanges(access, volumes)),
-                new LocalFailovers(agent, part, access, health, discovery, actions),
+                failovers,
                 new LocalMoves(agent, access),
                 volumes,
                 new LocalGrowth(part, access, volumes.replicas),
-                new LocalSnapshots(part, access, peers),
+                snapshots,
                 LocalPackages.of(agent.settings(), appliance),
                 peers,
                 new LocalTokens(join),
@@ -121,7 +129,19 @@ public record LocalOperations(
                 new LocalDrills(part, access),
                 backups,
                 new LocalSiteRestores(part, access, agent.settings().data().resolve("site-restores")),
-                new LocalMonitoring(agent, part, access, health, appliance, services, backups),
+                monitoring,
+                new LocalReports(
+                        agent.settings(),
+                        access,
+                        peers,
+                        monitoring,
+                        services,
+                        sharedSettings,
+                        new ReportLists(
+                                access.self(),
+                                failovers,
+                                snapshots,
+                                () -> List.of(snapshots.requests(), actions.changes()))),
                 alerts,
                 sharedSettings,
                 agent.settings());
