@@ -12,6 +12,7 @@ import sfo.agent.cli.ReadOnlyCommands;
 import sfo.agent.join.Renewals;
 import sfo.agent.membership.PeerEndpoint;
 import sfo.agent.monitor.ActionLog;
+import sfo.agent.monitor.ClusterView;
 import sfo.agent.monitor.Monitor;
 import sfo.agent.monitor.SettingsSync;
 import sfo.agent.operations.MonitoringOperations;
@@ -36,6 +37,7 @@ final class MonitoringPart implements Part {
     private final Function<AgentContext, Supplier<Operations>> operations;
     private Optional<WebServer> server = Optional.empty();
     private Optional<RemoteDashboard> remote = Optional.empty();
+    private Optional<ClusterView> cluster = Optional.empty();
 
     MonitoringPart(
             Monitor monitor,
@@ -54,18 +56,26 @@ final class MonitoringPart implements Part {
         Supplier<MonitoringOperations> observed = () -> source.get().monitoring();
         monitor.use(SharedSettings.NONE, observed);
         Actions actions = new Actions(source, actionLog);
+        ClusterView view = new ClusterView(() -> source.get().reports());
+        cluster = Optional.of(view);
         Routes routes = new Routes(
                 source,
                 monitor::latest,
                 arguments -> ReadOnlyCommands.run(new RemoteCommand(arguments, 80), source, "http"),
-                actions);
+                actions,
+                view);
         agent.settings().monitoring().http().ifPresent(http -> listen(http, routes));
         RemoteDashboard dashboard =
                 new RemoteDashboard(agent.settings(), new Renewals(agent.settings(), agent.helloClient()), routes);
         remote = Optional.of(dashboard);
         sync.start(agent.settings(), agent.helloClient(), shared -> {
             monitor.use(shared, observed);
-            actions.useToken(shared.dashboard().operatorToken());
+            actions.useTokens(
+                    shared.dashboard().operatorToken(), shared.dashboard().storageToken());
+            if (shared.dashboard().remote()
+                    || agent.settings().monitoring().http().isPresent()) {
+                view.start();
+            }
             return follow(dashboard, shared.dashboard());
         });
     }
@@ -113,6 +123,7 @@ final class MonitoringPart implements Part {
         sync.close();
         remote.ifPresent(RemoteDashboard::close);
         server.ifPresent(WebServer::close);
+        cluster.ifPresent(ClusterView::close);
         monitor.close();
     }
 }

@@ -21,18 +21,29 @@ import sfo.protocol.control.ExitCode;
  */
 public record CapturedCommand(Answer answer, String output) {
 
-    /** Blocks until the command ends, or the limit is reached. The command cannot prompt or read files. */
+    /**
+     * Blocks until the command ends, or the limit is reached. The command cannot prompt or read files. If it is forwarded
+     * to the active appliance, its answer has only an exit code and a text.
+     *
+     * @param password what the command reads for {@code --password -}
+     */
     public static CapturedCommand run(
-            List<String> arguments, Supplier<Operations> operations, String user, int width, Optional<Duration> limit) {
+            List<String> arguments,
+            Optional<String> password,
+            Supplier<Operations> operations,
+            String user,
+            int width,
+            Optional<Duration> limit) {
         CompletableFuture<Void> gone = new CompletableFuture<>();
         CapturedConsole console = new CapturedConsole(
                 width,
                 limit.map(time -> gone.completeOnTimeout(null, time.toMillis(), TimeUnit.MILLISECONDS))
                         .orElse(gone),
                 Optional.empty());
+        console.secret = password;
         Session session = new Session(console, operations, ReadOnlyCommands.NOBODY, user, Clock.systemUTC());
         try {
-            ExitCode exit = CommandRunner.exitCode(CommandRunner.run(arguments, session));
+            ExitCode exit = CommandRunner.exitCode(CommandForwarder.run(arguments, session));
             String output = console.out.toString() + console.err;
             return new CapturedCommand(session.answer().orElseGet(() -> Answer.of(exit, output)), output);
         } catch (Console.Gone e) {

@@ -10,6 +10,7 @@ import sfo.agent.cli.command.Session;
 final class CapturedConsole implements Console {
     final StringBuilder out = new StringBuilder();
     final StringBuilder err = new StringBuilder();
+    Optional<String> secret = Optional.empty();
     private final int width;
     private final CompletionStage<Void> gone;
     private final Optional<Console> files;
@@ -73,6 +74,11 @@ final class CapturedConsole implements Console {
     @Override
     public Optional<String> ask(String question) {
         return Optional.empty();
+    }
+
+    @Override
+    public Optional<String> askSecret(String question) {
+        return secret;
     }
 
     @Override

@@ -64,7 +64,10 @@ public final class CommandForwarder {
     /** Has the same contract as {@link CommandRunner#run}. */
     public static int run(
             List<String> arguments, Console console, Supplier<Operations> operations, int uid, String user) {
-        Session session = new Session(console, operations, uid, user, Clock.systemUTC());
+        return run(arguments, new Session(console, operations, uid, user, Clock.systemUTC()));
+    }
+
+    static int run(List<String> arguments, Session session) {
         // Run the command locally if the other agent is down or too old. That is safe because nothing has started
         // there, and the local command explains why it is refused.
         return ForwardingRoute.of(arguments, session)
@@ -74,6 +77,11 @@ public final class CommandForwarder {
                 .orElseGet(() -> CommandRunner.run(arguments, session));
     }
 
+    /** Whether the command comes from the dashboard, which has neither files nor a terminal. */
+    private boolean isCaptured() {
+        return session.console instanceof CapturedConsole;
+    }
+
     private boolean register() {
         Console console = session.console;
         Requests.Operator operator = session.operator("");
@@ -81,7 +89,7 @@ public final class CommandForwarder {
                 arguments,
                 operator.uid(),
                 operator.user(),
-                console.folder().toString(),
+                isCaptured() ? "/" : console.folder().toString(),
                 console.canAsk(),
                 console.terminal(),
                 console.width());
@@ -91,7 +99,7 @@ public final class CommandForwarder {
         } catch (CompletionException e) {
             refusal = describe(e);
         }
-        if (!arguments.contains("--json")) {
+        if (!arguments.contains("--json") && !(isCaptured() && refusal.isEmpty())) {
             console.err(
                     refusal.isEmpty()
                             ? "Running this on " + appliance + ".\n"
@@ -170,7 +178,8 @@ public final class CommandForwarder {
     /** Answers the other agent's request for a file. If the file is withheld, the command reports it as missing. */
     private ForwardedCommand.Reply file(Path path) {
         try {
-            if (!isMentioned(path)
+            if (isCaptured()
+                    || !isMentioned(path)
                     || !Files.isRegularFile(path)
                     || Files.size(path) > ForwardedCommands.MAX_FILE_BYTES) {
                 return NO_FILE;

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +53,7 @@ public final class ActionLog {
                     Claim.NONE,
                     state,
                     operator,
-                    reason + " (" + command + ")",
+                    reason.isEmpty() ? command : reason + " (" + command + ")",
                     started,
                     ended,
                     List.of(),
@@ -90,10 +91,10 @@ public final class ActionLog {
         }
     }
 
-    /** Records the start of an action. Returns empty if another action is running. */
+    /** Records the start of an action. Returns empty if a running action is in its way. */
     public synchronized Optional<Entry> begin(
-            String action, String group, String command, String operator, String reason) {
-        if (entries.stream().anyMatch(entry -> entry.state().equals(RUNNING))) {
+            String action, String group, String command, String operator, String reason, Predicate<Entry> inTheWay) {
+        if (entries.stream().anyMatch(entry -> entry.state().equals(RUNNING) && inTheWay.test(entry))) {
             return Optional.empty();
         }
         Entry entry = new Entry(
@@ -133,8 +134,13 @@ public final class ActionLog {
         }
     }
 
-    public Optional<Entry> latest() {
-        return entries.stream().findFirst();
+    public Optional<Entry> latest(Predicate<Entry> wanted) {
+        return entries.stream().filter(wanted).findFirst();
+    }
+
+    /** A value that differs after an action has begun or ended. */
+    public int changes() {
+        return entries.hashCode();
     }
 
     /** Returns the actions as entries of {@code sfo history}. */

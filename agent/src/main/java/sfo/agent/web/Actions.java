@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,72 +36,136 @@ public final class Actions {
     /**
      * @param text the output of the dry run
      * @param hash empty if the action would be refused
+     * @param field the field that the command has rejected
+     * @param unfenced whether this is a failover that neither a lease nor a fence device protects against split brain
      */
-    record Plan(String command, String text, String hash, List<Reason> reasons) {}
+    record Plan(
+            String command, String text, String hash, List<Reason> reasons, Optional<String> field, boolean unfenced) {}
 
-    /** @param latest the running or last action */
-    record State(boolean enabled, Optional<ActionLog.Entry> latest) {}
+    /** @param latest the running or last action that needs the operator token */
+    record State(boolean enabled, boolean storageEnabled, Optional<ActionLog.Entry> latest) {}
+
+    enum Step {
+        PLAN,
+        RUN,
+        BROWSE
+    }
 
     private final Supplier<Operations> operations;
     private final ActionLog log;
     private final Logins logins = new Logins(System::nanoTime);
     private volatile String operatorToken = "";
+    private volatile String storageToken = "";
 
     public Actions(Supplier<Operations> operations, ActionLog log) {
         this.operations = operations;
         this.log = log;
     }
 
-    /** @param hash the hash of the operator token; empty to turn actions off */
-    public void useToken(String hash) {
-        operatorToken = hash;
+    /** Takes the hashes of the tokens. An empty one turns its actions off. */
+    public void useTokens(String operator, String storage) {
+        operatorToken = operator;
+        storageToken = storage;
     }
 
-    String operatorToken() {
-        return operatorToken;
+    /** The hashes of the tokens that allow reading. */
+    List<String> tokensWith(String readToken) {
+        return List.of(readToken, operatorToken, storageToken);
     }
 
     Response state() {
-        return Response.json(new State(!operatorToken.isEmpty(), log.latest()));
+        return Response.json(
+                new State(!operatorToken.isEmpty(), !storageToken.isEmpty(), log.latest(Actions::isOfOperator)));
     }
 
-    /** @param run whether to run the action instead of showing its plan */
-    Response post(boolean run, InetAddress client, String token, String body) {
-        if (operatorToken.isEmpty()) {
-            return Response.text(403, "Actions are off. To turn them on, run: sfo dashboard set --actions on");
+    Optional<ActionLog.Entry> find(String id) {
+        return log.latest(entry -> entry.id().equals(id));
+    }
+
+    private static boolean isOfOperator(ActionLog.Entry entry) {
+        return StorageAction.named(entry.action()).isEmpty();
+    }
+
+    Response post(Step step, InetAddress client, String token, String body) {
+        Optional<Action> parsed = parse(body);
+        boolean storage = parsed.flatMap(Action::storage).isPresent();
+        String needed = storage ? storageToken : operatorToken;
+        if (needed.isEmpty()) {
+            return Response.text(
+                    403,
+                    "These actions are off. To turn them on, run: sfo dashboard set "
+                            + (storage ? "--storage-actions on" : "--actions on"));
         }
-        Logins.Verdict verdict = logins.check(client, token, List.of(operatorToken));
+        Logins.Verdict verdict = logins.check(client, token, List.of(needed));
         if (verdict != Logins.Verdict.ACCEPTED) {
             // Answer 403, because 401 would make the browser forget its read-only login.
             return verdict == Logins.Verdict.LIMITED
                     ? Response.tooManyLogins()
-                    : Response.text(403, "This is not the operator token.");
+                    : Response.text(403, "This is not the " + (storage ? "storage" : "operator") + " token.");
         }
-        Action action;
-        try {
-            action = Json.MAPPER
-                    .readerFor(Action.class)
-                    .with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-                    .readValue(body);
-        } catch (JsonProcessingException e) {
-            action = null;
-        }
-        if (action == null) {
+        if (parsed.isEmpty()) {
             return Response.text(
                     400,
-                    "Expected a JSON object with only the fields action, group, appliance, plugin, hash, reason and width.");
+                    "Expected a JSON object with only the fields action, group, appliance, plugin, fields, hash, reason and width.");
         }
+        Action action = parsed.get();
+        if ((step == Step.BROWSE) != StorageAction.BROWSE.equals(action.action())) {
+            return Response.text(
+                    400, "Send " + StorageAction.BROWSE + ", and no other action, to /api/v1/actions/browse.");
+        }
+        String operator = "dashboard at " + client.getHostAddress();
         try {
-            String operator = "dashboard at " + client.getHostAddress();
-            return run ? run(action, operator) : Response.json(plan(action, rehearse(action, operator)));
+            return switch (step) {
+                case PLAN -> Response.json(plan(action, rehearse(action, operator)));
+                case RUN -> run(action, operator);
+                case BROWSE -> browse(action, operator);
+            };
         } catch (Invalid e) {
-            return Response.text(400, String.valueOf(e.getMessage()));
+            String text = String.valueOf(e.getMessage());
+            return storage && step == Step.PLAN
+                    ? new Response(
+                            400,
+                            Response.JSON,
+                            Json.bytes(new Plan("", text, "", List.of(), blamed(action, text), false)))
+                    : Response.text(400, text);
         }
     }
 
-    private CapturedCommand rehearse(Action action, String operator) {
+    /** Drops the parser's message, because it can quote a password. */
+    private static Optional<Action> parse(String body) {
+        try {
+            return Optional.ofNullable(Json.MAPPER
+                    .readerFor(Action.class)
+                    .with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                    .readValue(body));
+        } catch (JsonProcessingException e) {
+            return Optional.empty();
+        }
+    }
+
+    private CapturedCommand execute(Action action, List<String> options, String operator, Optional<Duration> limit) {
+        List<String> all = new ArrayList<>(options);
+        action.password().ifPresent(any -> all.add("--password=-"));
         return CapturedCommand.run(
-                with(action.arguments(), "--dry-run"), operations, operator, action.columns(), Optional.of(PLAN_LIMIT));
+                action.arguments(all), action.password(), operations, operator, action.columns(), limit);
+    }
+
+    private CapturedCommand rehearse(Action action, String operator) {
+        return execute(action, List.of("--dry-run"), operator, Optional.of(PLAN_LIMIT));
+    }
+
+    private Response browse(Action action, String operator) {
+        CapturedCommand listing = execute(action, List.of(), operator, Optional.of(PLAN_LIMIT));
+        return listing.answer()
+                .body()
+                .map(Response::json)
+                .orElseGet(() -> Response.text(409, listing.output().strip()));
+    }
+
+    private static Optional<String> blamed(Action action, String error) {
+        return action.storage()
+                .flatMap(form -> Field.blamed(form.fields(), error))
+                .map(Field::key);
     }
 
     /**
@@ -109,21 +174,34 @@ public final class Actions {
      */
     private Plan plan(Action action, CapturedCommand rehearsal) {
         Answer answer = rehearsal.answer();
-        String hash = "";
-        if (answer.exit() == ExitCode.DONE) {
-            Object steps =
-                    planHash(answer).<Object>map(own -> own).orElseGet(() -> List.of(answer.text(), answer.body()));
-            List<Claim> claims = operations.get().appliance().status().toCompletableFuture().join().groups().stream()
-                    .map(Views.GroupView::claim)
-                    .toList();
-            hash = Secrets.hash(Json.text(List.of(action.arguments(), steps, claims)))
-                    .substring(0, HASH_LENGTH);
+        if (answer.exit() != ExitCode.DONE) {
+            Optional<String> field = blamed(action, answer.text()).filter(any -> answer.exit() == ExitCode.USAGE);
+            return new Plan(action.command(), rehearsal.output(), "", answer.reasons(), field, false);
         }
-        return new Plan("sfo " + String.join(" ", action.arguments()), rehearsal.output(), hash, answer.reasons());
+        Object steps = action.storage().isPresent()
+                ? rehearsal.output()
+                : view(answer).<Object>map(Views.PlanView::hash).orElseGet(() -> List.of(answer.text(), answer.body()));
+        List<Views.GroupView> groups = operations
+                .get()
+                .appliance()
+                .status()
+                .toCompletableFuture()
+                .join()
+                .groups();
+        List<Claim> claims = groups.stream().map(Views.GroupView::claim).toList();
+        String hash = Secrets.hash(Json.text(List.of(action.command(), steps, claims)))
+                .substring(0, HASH_LENGTH);
+        boolean unfenced = "failover".equals(action.action())
+                && view(answer).flatMap(Views.PlanView::fence).isEmpty()
+                && groups.stream()
+                        .map(Views.GroupView::definition)
+                        .noneMatch(group -> group.name().equals(action.group())
+                                && group.lease().isPresent());
+        return new Plan(action.command(), rehearsal.output(), hash, answer.reasons(), Optional.empty(), unfenced);
     }
 
-    private static Optional<String> planHash(Answer answer) {
-        return answer.body().filter(Views.PlanView.class::isInstance).map(plan -> ((Views.PlanView) plan).hash());
+    private static Optional<Views.PlanView> view(Answer answer) {
+        return answer.body().filter(Views.PlanView.class::isInstance).map(Views.PlanView.class::cast);
     }
 
     private Response run(Action action, String operator) {
@@ -133,13 +211,23 @@ public final class Actions {
         if (plan.hash().isEmpty() || !plan.hash().equals(action.hash())) {
             return new Response(409, Response.JSON, Json.bytes(plan));
         }
-        List<String> arguments = with(action.arguments(), "-y", "--reason=" + reason);
-        if (arguments.get(0).equals("failover")) {
-            arguments.add("--plan=" + planHash(rehearsal.answer()).orElseThrow());
+        List<String> options = new ArrayList<>(List.of("-y", "--reason=" + reason));
+        if ("failover".equals(action.action())) {
+            options.add("--plan=" + view(rehearsal.answer()).orElseThrow().hash());
         }
-        return log.begin(String.valueOf(action.action()), action.groupOrNone(), plan.command(), operator, reason)
+        // A job or a restore can run for hours, and must not keep an operator from failing over.
+        Predicate<ActionLog.Entry> inTheWay = action.storage().isPresent()
+                ? running -> running.command().equals(plan.command())
+                : Actions::isOfOperator;
+        return log.begin(
+                        String.valueOf(action.action()),
+                        action.groupOrNone(),
+                        plan.command(),
+                        operator,
+                        reason,
+                        inTheWay)
                 .map(entry -> {
-                    Thread thread = new Thread(() -> carryOut(entry, arguments, action.columns()), "dashboard-action");
+                    Thread thread = new Thread(() -> carryOut(entry, action, options), "dashboard-action");
                     thread.setDaemon(true);
                     thread.start();
                     return new Response(202, Response.JSON, Json.bytes(entry));
@@ -147,23 +235,15 @@ public final class Actions {
                 .orElseGet(() -> Response.text(409, "Another action is running. Wait until it has ended."));
     }
 
-    private void carryOut(ActionLog.Entry entry, List<String> arguments, int width) {
+    private void carryOut(ActionLog.Entry entry, Action action, List<String> options) {
         try {
-            Answer answer = CapturedCommand.run(arguments, operations, entry.operator(), width, Optional.empty())
-                    .answer();
-            log.end(
-                    entry,
-                    answer.exit() == ExitCode.DONE,
-                    Render.answer(answer, width).strip());
+            CapturedCommand result = execute(action, options, entry.operator(), Optional.empty());
+            String text =
+                    action.storage().isPresent() ? result.output() : Render.answer(result.answer(), action.columns());
+            log.end(entry, result.answer().exit() == ExitCode.DONE, text.strip());
         } catch (RuntimeException e) {
             LOG.error("{} failed", entry.command(), e);
             log.end(entry, false, "Internal error in the agent. See its log.");
         }
-    }
-
-    private static List<String> with(List<String> arguments, String... more) {
-        List<String> all = new ArrayList<>(arguments);
-        all.addAll(List.of(more));
-        return all;
     }
 }

@@ -5,6 +5,7 @@ import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -14,8 +15,10 @@ import org.slf4j.LoggerFactory;
 /** Admits or refuses a request, and passes it to its route. */
 record Dispatcher(Access access, Supplier<Optional<String>> readToken, Logins logins, Routes routes) {
     private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
-    private static final String PLAN = "/api/v1/actions/plan";
-    private static final String RUN = "/api/v1/actions/run";
+    private static final Map<String, Actions.Step> STEPS = Map.of(
+            "/api/v1/actions/plan", Actions.Step.PLAN,
+            "/api/v1/actions/run", Actions.Step.RUN,
+            "/api/v1/actions/browse", Actions.Step.BROWSE);
     private static final int MAX_BODY = 8 << 10;
 
     Response answer(HttpExchange exchange) {
@@ -30,7 +33,7 @@ record Dispatcher(Access access, Supplier<Optional<String>> readToken, Logins lo
                 .map(hash -> logins.check(
                         exchange.getRemoteAddress().getAddress(),
                         Access.presented(header(exchange, "Authorization")),
-                        List.of(hash, routes.actions().operatorToken())))
+                        routes.actions().tokensWith(hash)))
                 .orElse(Logins.Verdict.ACCEPTED);
         if (verdict == Logins.Verdict.LIMITED) {
             return Response.tooManyLogins();
@@ -41,7 +44,8 @@ record Dispatcher(Access access, Supplier<Optional<String>> readToken, Logins lo
         }
         String path = Objects.requireNonNullElse(exchange.getRequestURI().getRawPath(), "");
         try {
-            return path.equals(PLAN) || path.equals(RUN) ? act(exchange, path.equals(RUN)) : read(exchange, path);
+            Actions.Step step = STEPS.get(path);
+            return step != null ? act(exchange, step) : read(exchange, path);
         } catch (IOException | RuntimeException e) {
             LOG.warn("Cannot answer {}", path, e);
             return Response.text(503, "The agent cannot answer now. See its log.");
@@ -60,10 +64,10 @@ record Dispatcher(Access access, Supplier<Optional<String>> readToken, Logins lo
     }
 
     /**
-     * Handles a request to plan or run an action. The operator token is sent in a custom header, which browsers never
+     * Handles a request to plan or run an action. Its token is sent in a custom header, which browsers never
      * add automatically and other sites cannot set.
      */
-    private Response act(HttpExchange exchange, boolean run) throws IOException {
+    private Response act(HttpExchange exchange, Actions.Step step) throws IOException {
         if (!exchange.getRequestMethod().equals("POST")) {
             exchange.getResponseHeaders().set("Allow", "POST");
             return Response.text(405, "This path needs a POST request.");
@@ -73,7 +77,7 @@ record Dispatcher(Access access, Supplier<Optional<String>> readToken, Logins lo
         }
         return routes.actions()
                 .post(
-                        run,
+                        step,
                         exchange.getRemoteAddress().getAddress(),
                         header(exchange, "X-Operator-Token").strip(),
                         new String(exchange.getRequestBody().readNBytes(MAX_BODY), StandardCharsets.UTF_8));

@@ -9,10 +9,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import sfo.agent.monitor.ClusterView;
 import sfo.agent.operations.Operations;
 import sfo.agent.rules.alert.ActiveAlert;
 import sfo.agent.rules.alert.Observation;
@@ -29,7 +31,8 @@ public record Routes(
         Supplier<Operations> operations,
         Supplier<Optional<Observation>> observation,
         Function<List<String>, RemoteCommand.Output> commands,
-        Actions actions) {
+        Actions actions,
+        ClusterView cluster) {
     private static final String API = "/api/v1/";
     private static final Pattern FILE = Pattern.compile("/[a-z0-9-]+\\.(html|css|js|svg)");
     private static final Map<String, String> TYPES = Map.of(
@@ -39,11 +42,8 @@ public record Routes(
             "svg", "image/svg+xml");
     /** A path segment that the CLI parser cannot mistake for an option or an argument file. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][\\w.-]{0,252}");
-    /**
-     * The route for a group's auto-services. The active appliance answers it, because only that appliance knows the
-     * services' run history.
-     */
-    private static final String SERVICES_OF_GROUP = "services 1";
+    /** The routes that the group's active appliance answers. */
+    private static final Set<String> ON_ACTIVE = Set.of("services 1", "clients 1");
 
     private static final String SNAPSHOTS = "snapshots 1";
     /**
@@ -62,7 +62,8 @@ public record Routes(
             Map.entry("shares 0", "share list"),
             Map.entry("targets 0", "target list"),
             Map.entry("services 0", "auto list"),
-            Map.entry(SERVICES_OF_GROUP, "auto list"),
+            Map.entry("services 1", "auto list"),
+            Map.entry("clients 1", "clients"),
             Map.entry(SNAPSHOTS, "snapshot list"),
             Map.entry("backups 0", "backup list"),
             Map.entry("backups 3", "backup diff"),
@@ -83,6 +84,8 @@ public record Routes(
             case "/metrics" ->
                 observed(seen -> new Response(200, "text/plain; version=0.0.4; charset=utf-8", Metrics.render(seen)));
             case API + "actions" -> actions.state();
+            case API + "cluster" -> Response.json(cluster.summary());
+            case API + "cluster/lists" -> Response.json(cluster.lists());
             case API + "overview" ->
                 observed(seen -> Response.json(
                         new Overview(seen, operations.get().alerts().active().orElse(List.of()))));
@@ -103,6 +106,12 @@ public record Routes(
 
     private Response command(List<String> segments) {
         String route = segments.get(0) + " " + (segments.size() - 1);
+        if (route.equals("charts 2")) {
+            return Response.json(cluster.charts(segments.get(1) + "/" + segments.get(2)));
+        }
+        if (route.equals("actions 1")) {
+            return actions.find(segments.get(1)).map(Response::json).orElseGet(Routes::notFound);
+        }
         String command = COMMANDS.get(route);
         if (command == null
                 || !segments.stream().allMatch(segment -> NAME.matcher(segment).matches())) {
@@ -112,7 +121,7 @@ public record Routes(
         arguments.addAll(segments.subList(1, segments.size()));
         arguments.add("--json");
         RemoteCommand.Output output =
-                route.equals(SERVICES_OF_GROUP) ? onActive(segments.get(1), arguments) : commands.apply(arguments);
+                ON_ACTIVE.contains(route) ? onActive(segments.get(1), arguments) : commands.apply(arguments);
         if (output.out().isBlank()) {
             return Response.text(503, output.err().strip());
         }

@@ -118,4 +118,17 @@ class SharedSettingsCommandsTest {
         SharedSettings withASlowClock = merged.with(SharedSettings.Alerts.NONE, merged.dashboard(), Instant.EPOCH, "a");
         assertThat(merged.merge(withASlowClock)).isEqualTo(withASlowClock);
     }
+
+    @Test
+    void anUpgradedMemberReceivesTheStorageTokenThatItsEarlierReleaseDropped() {
+        SharedSettings whole = SharedSettings.NONE.with(
+                SharedSettings.Alerts.NONE,
+                new SharedSettings.Dashboard(false, 1, "", "", "", "s"),
+                FakeOperations.NOW,
+                "a");
+        SharedSettings dropped = Json.read(Json.text(whole).replace("storageToken", "unknown"), SharedSettings.class);
+
+        assertThat(dropped.dashboard().storageToken()).isEmpty();
+        assertThat(List.of(dropped.merge(whole), whole.merge(dropped))).containsOnly(whole);
+    }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -11,21 +12,27 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.cli.FakeOperations;
 import sfo.agent.monitor.ActionLog;
+import sfo.agent.monitor.ClusterView;
 import sfo.agent.tls.Secrets;
 import sfo.config.load.Monitoring;
 import sfo.protocol.control.Answer;
@@ -39,6 +46,7 @@ import sfo.testing.Ports;
 class ActionsTest {
     private static final String READ = "read-token";
     private static final String OPERATOR = "operator-token";
+    private static final String STORAGE = "storage-token";
     private static final String MOVE = "\"action\": \"move\", \"group\": \"g1\", \"appliance\": \"b\"";
 
     private final FakeOperations agent = new FakeOperations();
@@ -54,11 +62,16 @@ class ActionsTest {
         data = directory;
         log = new ActionLog(data);
         actions = new Actions(() -> agent, log);
-        actions.useToken(Secrets.hash(OPERATOR));
+        actions.useTokens(Secrets.hash(OPERATOR), Secrets.hash(STORAGE));
         server = WebServer.start(
                 new Monitoring.Http(address, List.of(), Optional.empty(), Optional.empty()),
                 () -> Optional.of(Secrets.hash(READ)),
-                new Routes(() -> agent, Optional::empty, arguments -> new RemoteCommand.Output(0, "{}", ""), actions));
+                new Routes(
+                        () -> agent,
+                        Optional::empty,
+                        arguments -> new RemoteCommand.Output(0, "{}", ""),
+                        actions,
+                        new ClusterView(agent::reports)));
     }
 
     @AfterEach
@@ -92,7 +105,7 @@ class ActionsTest {
     @Test
     void aConfirmedActionRunsAsACommandAndIsRecordedWithItsOrigin() throws Exception {
         assertThat(send(post("run", OPERATOR, confirmed(MOVE))).statusCode()).isEqualTo(202);
-        await().until(() -> log.latest().orElseThrow().state().equals("DONE"));
+        await().until(() -> log.latest(any -> true).orElseThrow().state().equals("DONE"));
         assertThat(agent.operators)
                 .last()
                 .extracting(Requests.Operator::user, Requests.Operator::reason)
@@ -112,7 +125,7 @@ class ActionsTest {
                         .asText())
                 .contains("tgt");
         assertThat(send(post("run", OPERATOR, confirmed(fields))).statusCode()).isEqualTo(202);
-        await().until(() -> log.latest().orElseThrow().ended().isPresent());
+        await().until(() -> log.latest(any -> true).orElseThrow().ended().isPresent());
         assertThat(log.history(Optional.empty()))
                 .extracting(Views.SagaView::kind, Views.SagaView::state)
                 .containsExactly(tuple("dashboard-" + action, "DONE"));
@@ -139,7 +152,7 @@ class ActionsTest {
         assertThat(send(post("run", OPERATOR, confirmed)).statusCode()).isEqualTo(409);
         agent.outcome = CompletableFuture.completedFuture(Answer.refused("no", List.of()));
         assertThat(send(post("run", OPERATOR, confirmed(MOVE))).statusCode()).isEqualTo(409);
-        assertThat(log.latest()).isEmpty();
+        assertThat(log.latest(any -> true)).isEmpty();
     }
 
     @ParameterizedTest
@@ -169,7 +182,7 @@ class ActionsTest {
             assertThat(send(refused).statusCode()).isEqualTo(403);
         }
         assertThat(send(request("actions/run", OPERATOR)).statusCode()).isEqualTo(405);
-        actions.useToken("");
+        actions.useTokens("", "");
         assertThat(send(post("plan", OPERATOR, MOVE)).statusCode()).isEqualTo(403);
         assertThat(send(post("plan", "", MOVE)).statusCode()).isEqualTo(403);
         assertThat(agent.asked).isEmpty();
@@ -209,8 +222,109 @@ class ActionsTest {
 
     @Test
     void anActionThatTheAgentDidNotFinishIsShownAsInterrupted() {
-        assertThat(log.begin("drill", "g1", "sfo drill g1", "x", "y")).isPresent();
-        assertThat(log.begin("drill", "g1", "sfo drill g1", "x", "y")).isEmpty();
-        assertThat(new ActionLog(data).latest().map(ActionLog.Entry::state)).contains("INTERRUPTED");
+        assertThat(log.begin("drill", "g1", "sfo drill g1", "x", "y", any -> true))
+                .isPresent();
+        assertThat(log.begin("drill", "g1", "sfo drill g1", "x", "y", any -> true))
+                .isEmpty();
+        assertThat(new ActionLog(data).latest(any -> true).map(ActionLog.Entry::state))
+                .contains("INTERRUPTED");
+    }
+
+    /** @param fields {@code KEY=VALUE}, separated by semicolons */
+    private static String storage(String action, String fields) {
+        Map<String, String> values = Stream.of(fields.split(";"))
+                .map(field -> field.split("=", 2))
+                .collect(Collectors.toMap(field -> field[0], field -> field[1]));
+        return "\"action\": \"" + action + "\", \"group\": \"g1\", \"fields\": " + Json.text(values);
+    }
+
+    private JsonNode storagePlan(String request) throws Exception {
+        return Json.MAPPER.readTree(send(post("plan", STORAGE, request)).body());
+    }
+
+    @Test
+    void eachTokenAllowsOnlyItsOwnActions() throws Exception {
+        String add = storage("user-add", "name=carol;password=x");
+        for (HttpRequest.Builder refused : List.of(
+                post("plan", OPERATOR, add),
+                post("run", OPERATOR, add),
+                post("browse", OPERATOR, storage("snapshot-browse", "name=x;volume=tank")),
+                post("plan", STORAGE, MOVE))) {
+            assertThat(send(refused).statusCode()).isEqualTo(403);
+        }
+        assertThat(send(post("browse", STORAGE, add)).statusCode()).isEqualTo(400);
+        actions.useTokens(Secrets.hash(OPERATOR), "");
+        assertThat(send(post("plan", STORAGE, add)).statusCode()).isEqualTo(403);
+        assertThat(agent.asked).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            name       | share-create     | name=a/b;protocol=smb
+            protocol   | share-create     | name=x;protocol=option=a=b
+            path       | share-create     | name=x;protocol=smb;path=/etc
+            path       | share-create     | name=x;protocol=smb;path=./
+            path       | share-create     | name=x;protocol=smb;path=a/../..
+            path       | share-create     | name=x;protocol=smb;path=./.sfo/smb
+            volume     | share-create     | name=x;protocol=smb;volume=other
+            clients    | share-create     | name=x;protocol=smb;clients=10.0.0.300
+            clients    | share-create     | name=x;protocol=smb;clients=10.0.0.0/33
+            clients    | share-create     | name=x;protocol=nfs;clients=*(no_root_squash)
+            ''         | share-create     | name=x;protocol=smb;option=force user=root
+            name       | user-add         | name=--passdb=/x;password=x
+            password   | user-add         | name=carol;password=
+            name       | target-create    | name=Size;size=1G
+            size       | target-create    | name=x;size=big
+            size       | target-create    | name=x;size=1M
+            initiators | target-create    | name=x;size=1G;initiators=me
+            name       | snapshot-create  | name=A B;volume=tank
+            path       | snapshot-restore | name=x;volume=tank
+            to         | snapshot-restore | name=x;volume=tank;path=data;to=/etc
+            ''         | snapshot-restore | name=x;volume=tank;path=data;from=/etc
+            schedule   | auto-create      | name=x;schedule=often;keep=1
+            keep       | auto-create      | name=x;schedule=@daily;keep=all
+            keep       | auto-create      | name=x;schedule=@daily;keep=-1
+            """)
+    void aBadValueIsRefusedAndItsFieldIsNamed(String field, String action, String fields) throws Exception {
+        JsonNode plan = storagePlan(storage(action, fields));
+
+        assertThat(plan.path("hash").asText("missing")).as("%s", plan).isEmpty();
+        assertThat(plan.path("field").asText()).as("%s", plan).isEqualTo(field);
+        assertThat(agent.asked).isEmpty();
+    }
+
+    @Test
+    void aNameIsNeverAnOption() throws Exception {
+        JsonNode plan = storagePlan(storage("share-create", "name=--guest $x;protocol=smb"));
+
+        assertThat(plan.path("command").asText())
+                .isEqualTo("sfo share create --smb --create-directories -- g1 '--guest $x'");
+        assertThat(plan.path("hash").asText()).isNotEmpty();
+        assertThat(agent.asked).isEmpty();
+    }
+
+    @Test
+    void aPasswordIsNeitherShownNorStored() throws Exception {
+        String add = storage("user-add", "name=carol;password=8c1f0 secret");
+        JsonNode plan = storagePlan(add);
+        HttpResponse<String> started = send(post("run", STORAGE, add + ", \"hash\": " + plan.path("hash")));
+
+        assertThat(started.statusCode()).isEqualTo(202);
+        await().until(() -> new ActionLog(data)
+                .latest(entry -> entry.state().equals("DONE"))
+                .isPresent());
+        assertThat(plan + started.body() + Files.readString(data.resolve("dashboard-actions.json")))
+                .doesNotContain("8c1f0");
+    }
+
+    @Test
+    void aRunningJobDoesNotHoldUpAMove() throws Exception {
+        assertThat(log.begin("auto-run", "g1", "sfo auto run g1 x", "x", "", any -> true))
+                .isPresent();
+
+        assertThat(send(post("run", OPERATOR, confirmed(MOVE))).statusCode()).isEqualTo(202);
+        await().until(() -> new ActionLog(data)
+                .latest(entry -> entry.state().equals("DONE"))
+                .isPresent());
     }
 }

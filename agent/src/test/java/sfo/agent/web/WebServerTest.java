@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import sfo.agent.cli.FakeOperations;
 import sfo.agent.cli.ReadOnlyCommands;
 import sfo.agent.monitor.ActionLog;
+import sfo.agent.monitor.ClusterView;
 import sfo.agent.tls.TestKeys;
 import sfo.agent.tls.Tls;
 import sfo.config.load.Monitoring;
@@ -40,7 +41,8 @@ class WebServerTest {
             () -> agent,
             Optional::empty,
             arguments -> ReadOnlyCommands.run(new RemoteCommand(arguments, 80), () -> agent, "http"),
-            new Actions(() -> agent, new ActionLog(Path.of("target/no-actions"))));
+            new Actions(() -> agent, new ActionLog(Path.of("target/no-actions"))),
+            new ClusterView(agent::reports));
     private final InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.reserve());
     private SocketFactory sockets = SocketFactory.getDefault();
 

@@ -1,5 +1,6 @@
 package sfo.protocol.peer;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -45,11 +46,26 @@ public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardSt
 
     /**
      * @param domain the DNS domain that is appended to an appliance's name; may be empty
-     * @param readToken the SHA-256 of the read token, in hex; empty if no token is needed. The operator token is stored
+     * @param readToken the SHA-256 of the read token, in hex; empty if no token is needed. The other tokens are stored
      *     in the same form
      */
-    public record Dashboard(boolean remote, int port, String domain, String readToken, String operatorToken) {
+    public record Dashboard(
+            boolean remote,
+            int port,
+            String domain,
+            String readToken,
+            String operatorToken,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) String storageToken) {
         public static final Dashboard OFF = new Dashboard(false, 7802, "", "", "");
+
+        public Dashboard {
+            storageToken = Objects.requireNonNullElse(storageToken, "");
+        }
+
+        /** The constructor of version 0.3.0, kept for compatibility. */
+        public Dashboard(boolean remote, int port, String domain, String readToken, String operatorToken) {
+            this(remote, port, domain, readToken, operatorToken, "");
+        }
     }
 
     /**
@@ -64,7 +80,9 @@ public record SharedSettings(Stamp alertsStamp, Alerts alerts, Stamp dashboardSt
     /** Merges the settings, keeping the newer version of each part. */
     public SharedSettings merge(SharedSettings other) {
         SharedSettings ofAlerts = other.alertsStamp.isAfter(alertsStamp) ? other : this;
-        SharedSettings ofDashboard = other.dashboardStamp.isAfter(dashboardStamp) ? other : this;
+        // An earlier release stores a version without its storage token.
+        boolean incomplete = other.dashboardStamp.equals(dashboardStamp) && dashboard.storageToken.isEmpty();
+        SharedSettings ofDashboard = incomplete || other.dashboardStamp.isAfter(dashboardStamp) ? other : this;
         return new SharedSettings(
                 ofAlerts.alertsStamp, ofAlerts.alerts, ofDashboard.dashboardStamp, ofDashboard.dashboard);
     }

@@ -24,8 +24,10 @@ final class DashboardCommands extends CommandGroup {
             boolean changed,
             boolean remote,
             boolean actions,
+            boolean storageActions,
             Optional<String> readToken,
             Optional<String> operatorToken,
+            Optional<String> storageToken,
             List<SharedSettingsOperations.Outcome> appliances) {}
 
     @Command(
@@ -57,6 +59,14 @@ final class DashboardCommands extends CommandGroup {
         @Nullable
         String actions;
 
+        @Option(
+                names = "--storage-actions",
+                paramLabel = "on|off",
+                description =
+                        "Allow the dashboard to manage shares, users, targets, snapshots and auto-services. Each action requires the storage token, which gives access to all data.")
+        @Nullable
+        String storageActions;
+
         @Option(names = "--port", paramLabel = "PORT", description = "The port for remote access. Default: 7802.")
         @Nullable
         Integer port;
@@ -75,11 +85,13 @@ final class DashboardCommands extends CommandGroup {
         protected Answer run() {
             Optional<Boolean> wantsRemote = flag("--remote", remote);
             Optional<Boolean> wantsActions = flag("--actions", actions);
+            Optional<Boolean> wantsStorage = flag("--storage-actions", storageActions);
             Optional<Integer> newPort = Optional.ofNullable(port).map(value -> port("--port", value));
             Optional<String> newDomain =
                     Optional.ofNullable(domain).map(name -> name.isEmpty() ? name : Names.appliance("--domain", name));
             String read = Secrets.newToken();
             String operator = Secrets.newToken();
+            String storage = Secrets.newToken();
             SharedSettingsOperations.Result result = session()
                     .await(operations().sharedSettings().change(UnaryOperator.identity(), old -> {
                         boolean on = wantsRemote.orElse(old.remote());
@@ -91,7 +103,8 @@ final class DashboardCommands extends CommandGroup {
                                 hash(
                                         wantsActions.orElse(!old.operatorToken().isEmpty()),
                                         old.operatorToken(),
-                                        operator));
+                                        operator),
+                                hash(wantsStorage.orElse(!old.storageToken().isEmpty()), old.storageToken(), storage));
                     }));
             SharedSettings.Dashboard now = result.settings().dashboard();
             return answer(
@@ -101,8 +114,10 @@ final class DashboardCommands extends CommandGroup {
                             result.changed(),
                             now.remote(),
                             !now.operatorToken().isEmpty(),
+                            !now.storageToken().isEmpty(),
                             ifInUse(read, now.readToken()),
                             ifInUse(operator, now.operatorToken()),
+                            ifInUse(storage, now.storageToken()),
                             result.appliances()));
         }
 
@@ -132,9 +147,13 @@ final class DashboardCommands extends CommandGroup {
                             .orElse("")
                     + body.operatorToken()
                             .map(token -> "Operator token:  " + token + "\n")
+                            .orElse("")
+                    + body.storageToken()
+                            .map(token -> "Storage token:   " + token + "\n")
                             .orElse("");
-            return "Remote access is " + (body.remote() ? "on" : "off") + ", and actions are "
-                    + (body.actions() ? "on" : "off") + ".\n"
+            return "Remote access is " + (body.remote() ? "on" : "off") + ", actions are "
+                    + (body.actions() ? "on" : "off") + ", and storage actions are "
+                    + (body.storageActions() ? "on" : "off") + ".\n"
                     + table(body.appliances())
                     + (body.remote() ? "To avoid a warning, let your browser trust the cluster's ca.crt.\n" : "")
                     + (tokens.isEmpty() ? "" : "\n" + tokens + "Save these now. They are not shown again.\n\n");

@@ -1,0 +1,96 @@
+package sfo.agent.web;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import sfo.protocol.model.Invalid;
+
+/** A field of a {@link StorageAction}. The command validates its value; this only keeps it from meaning more than it should. */
+enum Field {
+    NAME("share|user|target|snapshot|auto-service"),
+    VOLUME("volume"),
+    PROTOCOL("protocol"),
+    PATH("path|directory"),
+    TO("(?<=--)to"),
+    START("start"),
+    ACCESS("access"),
+    GUEST("guest"),
+    CLIENTS("client|address"),
+    INITIATORS("initiator"),
+    SIZE("size"),
+    LUN("(?<=--)lun"),
+    SCHEDULE("schedule"),
+    KEEP("keep|retention"),
+    PASSWORD("password");
+
+    /** A pattern for the words with which errors name this field. */
+    private final String subjects;
+
+    Field(String subjects) {
+        this.subjects = subjects;
+    }
+
+    String key() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** The options for a value that is not empty. */
+    List<String> options(String value) {
+        return switch (this) {
+            case NAME, PASSWORD -> List.of();
+            case PROTOCOL -> flag(value, "smb", "nfs");
+            case ACCESS -> flag(value, "read-only", "read-write");
+            case GUEST -> flag(value, "guest", "no-guest");
+            case CLIENTS -> repeated("client", value);
+            case INITIATORS -> repeated("initiator", value);
+            case PATH, TO -> List.of("--" + key() + "=" + belowTheRoot(value));
+            case SCHEDULE -> List.of("--at=" + value);
+            case VOLUME, START, SIZE, LUN, KEEP -> List.of("--" + key() + "=" + value);
+        };
+    }
+
+    private List<String> flag(String value, String... choices) {
+        if (!List.of(choices).contains(value)) {
+            throw new Invalid(key(), value, String.join(" or ", choices));
+        }
+        return List.of("--" + value);
+    }
+
+    private static List<String> repeated(String option, String list) {
+        if (list.contains("(")) {
+            throw new Invalid(option, list, "no options in parentheses; set those with sfo in a terminal");
+        }
+        return Stream.of(list.split("[\\s,]+"))
+                .filter(each -> !each.isEmpty())
+                .map(each -> "--" + option + "=" + each)
+                .toList();
+    }
+
+    private String belowTheRoot(String path) {
+        if (path.startsWith("/") || Stream.of(path.split("/")).allMatch(name -> name.isEmpty() || name.equals("."))) {
+            throw new Invalid(
+                    "--" + key(), path, "a path below the volume's root, without a leading slash, such as data/docs");
+        }
+        if (List.of(path.split("/")).contains(".sfo")) {
+            throw new Invalid("--" + key(), path, "a path to your own data; .sfo belongs to the agent");
+        }
+        return path;
+    }
+
+    /**
+     * The field that a usage error is about. A forwarded command returns only text, in which {@link Invalid} puts the
+     * subject before the quoted value.
+     */
+    static Optional<Field> blamed(List<Field> fields, String error) {
+        String subject = error.replaceFirst("^(sfo [a-z ]+|error): ", "").split("\"|\nSee: ", 2)[0];
+        // An error about another field may also name the share or the target.
+        return fields.stream()
+                .filter(field -> Pattern.compile("\\b(" + field.subjects + ")\\b")
+                        .matcher(subject)
+                        .find())
+                .max(Comparator.naturalOrder());
+    }
+}

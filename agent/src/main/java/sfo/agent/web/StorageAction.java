@@ -1,0 +1,101 @@
+package sfo.agent.web;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Names;
+
+/**
+ * An action that needs the storage token, and the command that its fields become.
+ *
+ * @param command the subcommand, with its fixed options
+ */
+record StorageAction(String command, List<Field> fields) {
+    static final String BROWSE = "snapshot-browse";
+
+    private static final Map<String, StorageAction> ALL = Stream.of(
+                    of(
+                            "share create --create-directories",
+                            Field.PROTOCOL,
+                            Field.VOLUME,
+                            Field.PATH,
+                            Field.ACCESS,
+                            Field.GUEST,
+                            Field.CLIENTS),
+                    of("share set", Field.PROTOCOL, Field.ACCESS, Field.GUEST, Field.CLIENTS),
+                    of("share destroy", Field.PROTOCOL),
+                    of("user add", Field.PASSWORD),
+                    of("user passwd", Field.PASSWORD),
+                    of("user remove"),
+                    of("target create", Field.VOLUME, Field.SIZE, Field.INITIATORS),
+                    of("target grow", Field.LUN, Field.SIZE),
+                    of("snapshot create", Field.VOLUME),
+                    of("snapshot browse", Field.VOLUME, Field.PATH, Field.START),
+                    of("snapshot restore", Field.VOLUME, Field.PATH, Field.TO),
+                    of("snapshot destroy", Field.VOLUME),
+                    of("auto create --snap", Field.VOLUME, Field.SCHEDULE, Field.KEEP),
+                    of("auto run"),
+                    of("auto enable"),
+                    of("auto disable"))
+            .collect(Collectors.toMap(StorageAction::name, action -> action));
+
+    private static StorageAction of(String command, Field... fields) {
+        return new StorageAction(
+                command, Stream.concat(Stream.of(Field.NAME), Stream.of(fields)).toList());
+    }
+
+    static Optional<StorageAction> named(String name) {
+        return Optional.ofNullable(ALL.get(name));
+    }
+
+    private String name() {
+        return command.replaceFirst(" --.*", "").replace(' ', '-');
+    }
+
+    /** @param more options of the dashboard's own */
+    List<String> arguments(String group, Map<String, String> values, List<String> more) {
+        List<String> keys = fields.stream().map(Field::key).toList();
+        for (String key : values.keySet()) {
+            if (!keys.contains(key)) {
+                throw new Invalid("field", key, "one of " + String.join(", ", keys));
+            }
+        }
+        List<String> words = List.of(command.split(" "));
+        boolean onVolume = words.get(0).equals("snapshot");
+        String owner = onVolume ? group + "/" + Names.name("volume", values.getOrDefault("volume", "")) : group;
+        String name = values.getOrDefault("name", "");
+        List<String> options = Stream.of(
+                        fields.stream()
+                                .filter(field -> field != Field.VOLUME || !onVolume)
+                                .flatMap(field -> options(field, values).stream())
+                                .toList(),
+                        words.subList(2, words.size()),
+                        more)
+                .flatMap(List::stream)
+                .toList();
+        return (name.startsWith("-")
+                        ? Stream.of(words.subList(0, 2), options, List.of("--", owner, name))
+                        : Stream.of(words.subList(0, 2), List.of(owner, name), options))
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private List<String> options(Field field, Map<String, String> values) {
+        String value = values.getOrDefault(field.key(), "");
+        // Without a path, a restore would replace the whole volume.
+        boolean required = field == Field.PATH && name().equals("snapshot-restore");
+        List<String> options = value.isEmpty() && !required ? List.of() : field.options(value);
+        if (name().equals("share-set")) {
+            return field == Field.CLIENTS && values.containsKey(field.key()) && options.isEmpty()
+                    ? List.of("--everyone")
+                    : options;
+        }
+        // These are the defaults of a new share.
+        return options.stream()
+                .filter(option -> !List.of("--read-write", "--no-guest").contains(option))
+                .toList();
+    }
+}
