@@ -1,6 +1,7 @@
 package sfo.agent.demo;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -16,6 +17,7 @@ import sfo.agent.lab.Lab;
 import sfo.agent.lab.WebLab;
 import sfo.agent.lab.Workload;
 import sfo.ops.exec.Exec;
+import sfo.protocol.json.Json;
 
 /** {@code sfo demo --web}: keeps the pair running, with its dashboards, and reads commands until the user quits. */
 final class WebDemo {
@@ -72,12 +74,28 @@ final class WebDemo {
                     Dashboards:
                       b (standby)  http://127.0.0.1:%s/  Open this one: it stays up when you cut the power of a
                       a (home)     http://127.0.0.1:%s/
-                    """.formatted(b.port(), a.port());
+                    """.formatted(b.port(), a.port()) + enableActions(lab);
             WebDemo demo = new WebDemo(lab, out, client, dashboards);
             demo.prompt(in);
             Workload.Verdict verdict = demo.verify();
             return new Result(mode, verdict.acknowledged(), verdict.lost().size());
         }
+    }
+
+    /** Returns the lines that show the tokens. */
+    private static String enableActions(WebLab lab) throws IOException {
+        Exec.Output output = ControlSocket.ask(
+                lab.socket("a"),
+                LIMIT,
+                List.of("dashboard", "set", "--actions=on", "--storage-actions=on", "--json"),
+                lab.folder());
+        if (!output.ok()) {
+            throw new IOException("cannot turn on the dashboard's actions: " + output.out() + output.err());
+        }
+        JsonNode body = Json.MAPPER.readTree(output.out()).path("body");
+        return "  Operator token, to fail over and move:          "
+                + body.path("operatorToken").asText() + "\n  Storage token, for shares, users and snapshots: "
+                + body.path("storageToken").asText() + "\n";
     }
 
     private void prompt(BufferedReader in) throws IOException {

@@ -282,6 +282,19 @@ public final class NamespaceLab implements WebLab {
     public void enableHttp() throws IOException {
         for (String appliance : all) {
             files(appliance).enableHttp(LOOPBACK, HTTP_PORT);
+            // Users that are added on the dashboard must not become accounts of this machine.
+            Exec.Output copied = network.run(
+                    Duration.ofMinutes(1),
+                    List.of(
+                            "cp",
+                            "-aT",
+                            "--one-file-system",
+                            "/etc",
+                            files(appliance).home() + "/own-etc"),
+                    "");
+            if (!copied.ok()) {
+                throw new IOException("cannot copy /etc for appliance " + appliance + ": " + copied.err());
+            }
         }
     }
 
