@@ -1,12 +1,13 @@
 // @ts-check
 // The buttons that start actions. They appear only when actions are on, and only where the action can apply.
 
+import { adviceFor } from './advice.js';
 import { resource } from './api.js';
 import { ask } from './confirm.js';
 import { h } from './dom.js';
 import { card, muted } from './widgets.js';
 
-/** @typedef {import('./confirm.js').Request} Request */
+/** @typedef {import('./tokens.js').Request} Request */
 /** @typedef {{ name: string, home: string, active: string | null, servedHere: boolean, operation?: object,
  *   volumes: object[], definition: { members: string[], replicas?: string[], maintenance?: string[] } }} Group */
 /** @typedef {{ self: string, groups: Group[], isDown: (name: string) => boolean }} Cluster */
@@ -26,9 +27,13 @@ function button(label, request, urgent) {
  * @param {Group} group
  * @param {Cluster} cluster
  */
-function buttonsOf({ name, home, active, servedHere, operation, volumes, definition }, { self, isDown }) {
+function buttonsOf(group, cluster) {
+  const { name, home, active, servedHere, operation, volumes, definition } = group;
+  const { self, isDown } = cluster;
+  // The banner has the button for a failover that it suggests.
+  if (adviceFor(group, cluster).next?.command === `sfo failover ${name}`) return [];
   if (operation || !active || !definition.members.includes(self)) return [];
-  if (isDown(active)) return [button(`Fail over ${name} to ${self}`, { action: 'failover', group: name }, true)];
+  if (isDown(active)) return [button(`Fail over ${name} to ${self}`, { action: 'failover', group: name })];
   const available = definition.members.filter(member => member !== active && !isDown(member) && !definition.maintenance?.includes(member));
   const undo = servedHere && available.includes(home);
   const standby = !servedHere && volumes.length > 0 && (!definition.replicas?.length || definition.replicas.includes(self));
@@ -52,15 +57,25 @@ function maintenanceButtons({ self, groups, isDown }) {
   });
 }
 
+/**
+ * The button for a suggested command, if this dashboard can run it.
+ * @param {{ command: string, on: string }} next
+ * @param {string} self
+ */
+export function buttonFor({ command, on }, self) {
+  const [, action, group] = command.match(/^sfo (failover|undo) (\S+)$/) ?? [];
+  return enabled() && on === self && action && button(action === 'undo' ? `Return ${group} to its home` : `Fail over ${group} to ${self}`, { action, group }, true);
+}
+
 /** @param {Cluster} cluster */
 export function actionsCard(cluster) {
   const buttons = enabled() ? [...cluster.groups.flatMap(group => buttonsOf(group, cluster)), ...maintenanceButtons(cluster)] : [];
   return buttons.length > 0 && card('Actions', muted('Each shows its plan first'), h('div.actions', {}, buttons));
 }
 
-/** @param {{ name: string, usable: boolean }} plugin */
-export function pluginButton({ name, usable }) {
+/** @param {{ name: string, title: string, usable: boolean }} plugin */
+export function pluginButton({ name, title, usable }) {
   const verb = usable ? 'Remove' : 'Install';
-  const onclick = () => ask(`${verb} ${name}`, { action: `plugin-${verb.toLowerCase()}`, plugin: name });
-  return enabled() && h('button.plugin-action', { type: 'button', 'data-plugin': name, 'aria-label': `${verb} ${name}`, onclick }, `${verb}…`);
+  const onclick = () => ask(`${verb} ${title}`, { action: `plugin-${verb.toLowerCase()}`, plugin: name });
+  return enabled() && h('button.plugin-action', { type: 'button', 'data-plugin': name, 'aria-label': `${verb} ${title}`, onclick }, `${verb}…`);
 }

@@ -83,6 +83,9 @@ function onStandby(group, { self, isDown }) {
     }
     return down(`Appliance ${self} is ready to take over, with no known data loss.`, next('To fail over', self, `sfo failover ${name}`));
   }
+  if (reasons.some(reason => OUTAGES.includes(reason.code))) {
+    return advice('critical', `Some or all resources of ${name} are unavailable`, `Appliance ${active} is active. See the reasons below.`, check);
+  }
   const detail = reported(group);
   if (blocked) return advice('warning', `Appliance ${self} cannot take over ${name}`, detail, check);
   if (!readiness) return advice('neutral', `Appliance ${self} is a standby for ${name}`, detail, check);

@@ -2,6 +2,8 @@
 
 import { agentTime } from './api.js';
 import { backupsPage } from './backups.js';
+import { chartsPage } from './charts.js';
+import { clientsPage } from './clients.js';
 import { command } from './command.js';
 import { dialogView, isAsking } from './confirm.js';
 import { h, mount, redraw } from './dom.js';
@@ -11,19 +13,24 @@ import { icon } from './icons.js';
 import { live, startPolling } from './live.js';
 import { clusterOf } from './model.js';
 import { adviceList, overviewPage } from './overview.js';
+import { memberLinks } from './reports.js';
 import { servicesPage, sharesPage, targetsPage } from './resources.js';
 import { snapshotsPage } from './snapshots.js';
 import { systemPage } from './system.js';
 import { startTheme, themeButton } from './theme.js';
+import { usersPage } from './users.js';
 import { volumesPage } from './volumes.js';
 import { badge, empty, note } from './widgets.js';
 
 const PAGES = [
   { id: 'overview', title: 'Overview', render: overviewPage },
   { id: 'volumes', title: 'Volumes', render: volumesPage },
+  { id: 'charts', title: 'Charts', render: chartsPage },
+  { id: 'clients', title: 'Clients', render: clientsPage },
   { id: 'shares', title: 'Shares', render: sharesPage },
+  { id: 'users', title: 'Users', render: usersPage },
   { id: 'targets', title: 'iSCSI targets', render: targetsPage },
-  { id: 'services', title: 'Auto-services', render: servicesPage },
+  { id: 'services', title: 'Jobs', render: servicesPage },
   { id: 'snapshots', title: 'Snapshots', render: snapshotsPage },
   { id: 'history', title: 'History', render: historyPage },
   { id: 'backups', title: 'Config backups', render: backupsPage },
@@ -48,7 +55,7 @@ function view() {
       h('nav', { 'aria-label': 'Pages' }, PAGES.map(other => h('a', { href: `#${other.id}`, 'aria-current': other === page && 'page' }, icon(other.id), other.title))),
       h('div.about', {}, themeButton(), cluster && note(`Version ${cluster.version}`))),
     h('main', { tabindex: -1, inert: isAsking() },
-      h('header.top', {}, h('h1', {}, page.title), cluster && h('span.muted', {}, 'Appliance ', h('strong', {}, cluster.self)), connection()),
+      h('header.top', {}, h('h1', {}, page.title), cluster && memberLinks(cluster), cluster && h('span.muted', {}, 'Appliance ', h('strong', {}, cluster.self)), connection()),
       h('div.announcer', { role: 'status' }, headline),
       live.lost && lostBanner(cluster),
       page.id !== 'overview' && ['critical', 'warning', 'busy'].includes(worst?.tone)

@@ -13,7 +13,6 @@ export function backupsPage({ self, now }) {
   return loaded(resource('backups', 15000), all => {
     const backups = [...all].sort((x, y) => Date.parse(y.made) - Date.parse(x.made) || y.sequence - x.sequence);
     return [
-      comparison(backups.filter(backup => backup.good && backup.keptBy === self)),
       card('Stored backups', muted('Configuration only, no volume data'), pagedList({
         noun: 'backups',
         rows: backups,
@@ -27,6 +26,7 @@ export function backupsPage({ self, now }) {
           State: backup => [badge(backup.good ? { tone: 'ok', label: 'Valid' } : { tone: 'critical', label: 'Not usable' }), note(backup.detail)],
         }, backup => `${backup.appliance} ${backup.sequence} ${backup.keptBy}`),
       })),
+      comparison(backups.filter(backup => backup.good && backup.keptBy === self)),
     ];
   });
 }
@@ -52,16 +52,19 @@ function comparison(local) {
     loaded(resource(`backups/${encodeURIComponent(appliance)}/${from}/${to}`, Infinity), differences));
 }
 
+const titleOf = pointer => pointer.split('/').slice(1)
+  .map(part => (/^\d+$/.test(part) ? `no. ${Number(part) + 1}` : part.replace(/(?<=[a-z])[A-Z]/g, letter => ` ${letter.toLowerCase()}`))).join(' › ');
+
 /** The agent reports "old -> new" for each JSON pointer. */
 function differences(changes) {
   return pagedList({
     noun: 'changes',
     rows: Object.entries(changes),
-    text: row => row.join(' '),
+    text: ([path, change]) => `${titleOf(path)} ${change}`,
     none: empty('The backups are identical.'),
     render: rows => h('ul.diff', {}, rows.map(([path, change]) => {
       const sides = change.split(' -> ');
-      return h('li', { key: path }, h('code', {}, path), sides.length !== 2 ? h('div', {}, change) : h('div', {},
+      return h('li', { key: path }, h('span', {}, titleOf(path)), sides.length !== 2 ? h('div', {}, change) : h('div', {},
         sides[0] !== '(nothing)' && h('del.critical', {}, `− ${sides[0]}`),
         sides[1] !== '(nothing)' && h('ins.ok', {}, `+ ${sides[1]}`)));
     })),

@@ -60,8 +60,7 @@ const clip = (text, length) => (text.length > length ? `${text.slice(0, length -
 function appliance(member, { now }, grid) {
   const { tone, label } = stateOf(member);
   const width = grid.chassis;
-  const bays = width > 200;
-  const room = width - (bays ? 80 : 24);
+  const room = width - 24;
   // lastSeen is current only once the membership state has noticed the failure.
   const remark = member.self ? 'This appliance' : member.down && member.state !== 'up' && member.lastSeen ? `Last seen ${ago(member.lastSeen, now)}` : '';
   return h('g.appliance', {
@@ -69,8 +68,6 @@ function appliance(member, { now }, grid) {
   },
   h('title', {}, `${member.appliance}, ${member.address}`),
   h('rect.chassis', { width, height: CHASSIS_HEIGHT, rx: 10 }),
-  bays && [0, 1, 2, 3].map(bay => h('g', { transform: `translate(${width - 60} ${13 + 18.5 * bay})` },
-    h('rect.bay', { width: 46, height: 14, rx: 3 }), h('path.grille', { d: 'M7 7h20' }), h('circle.led', { cx: 38, cy: 7, r: 2 }))),
   h('text.name', { x: 14, y: 25 }, clip(member.appliance, Math.floor(room / 9.5))),
   h('text.small', { x: 14, y: 43 }, clip(member.address.replace(/^.*@/, ''), Math.floor(room / 6.6))),
   icon(tone, { x: 13, y: 52, width: 16, height: 16 }),

@@ -14,7 +14,7 @@ const CAUTIONS = {
 let feedback = null;
 
 /** @param on the appliance to type it on, if known */
-export function command(text, on) {
+export function command(text, on = '') {
   const result = feedback?.text === text ? feedback.result : null;
   return h('div.command', { key: text },
     h('div.line', {},

@@ -1,21 +1,23 @@
 // @ts-check
-// The dialog of an action: the operator token, the plan, a reason and the confirmation, and then the result.
+// The dialog of an action: its fields and token, the plan, a reason and the confirmation, and then the result.
 
 import { forget, get } from './api.js';
+import { command } from './command.js';
 import { h, redraw } from './dom.js';
+import { applicable, fieldView, initialValues, submitted } from './fields.js';
+import { hasToken, post, TIMEOUT_MILLIS, tokenField } from './tokens.js';
 import { note } from './widgets.js';
 
-/** @typedef {{ action: string, group?: string, appliance?: string, plugin?: string }} Request */
-/** @typedef {{ command: string, text: string, hash: string }} Plan */
+/** @typedef {import('./tokens.js').Request} Request */
+/** @typedef {import('./fields.js').Field} Field */
+/** @typedef {{ command: string, text: string, hash: string, field?: string, unfenced?: boolean, reasons?: { text: string }[] }} Plan */
 /** @typedef {{ id: string, state: string, text: string }} Entry */
-/** @typedef {{ title: string, request: Request, opener: Element | null, typed: string, reason: string, busy: boolean,
- *   error: string, plan?: Plan, entry?: Entry }} Dialog */
+/** @typedef {{ title: string, request: Request, fields: Field[], values: Record<string, string>, opener: Element | null,
+ *   busy: boolean, error: string, plan?: Plan, entry?: Entry }} Dialog */
+/** @typedef {{ content: unknown, label?: string, submit?: () => void, back?: boolean }} Stage */
 
-const TIMEOUT_MILLIS = 25000;
 const POLL_MILLIS = 500;
 
-/** Kept only in memory, until the page is closed or reloaded. */
-let token = '';
 /** @type {Dialog | null} */
 let dialog = null;
 
@@ -27,10 +29,11 @@ export const isAsking = () => dialog !== null;
 /**
  * @param {string} title
  * @param {Request} request
+ * @param {Field[]} [fields] what to ask for first
  */
-export function ask(title, request) {
-  dialog = { title, request, opener: document.activeElement, typed: '', reason: '', busy: false, error: '' };
-  if (token) void send(dialog, 'plan');
+export function ask(title, request, fields = []) {
+  dialog = { title, request, fields, values: { ...initialValues(fields), reason: '' }, opener: document.activeElement, busy: false, error: '' };
+  if (fields.length === 0 && hasToken(request)) void send(dialog, 'plan');
   show();
 }
 
@@ -41,11 +44,12 @@ function close() {
   queueMicrotask(() => opener instanceof HTMLElement && opener.focus());
 }
 
-/** Redraws, and puts the focus on the dialog's field, or else on its first button. */
+/** Redraws, and puts the focus on the field in error, or else on the first field or button. */
 function show() {
   redraw();
   queueMicrotask(() => {
-    const first = document.querySelector('.dialog input, .dialog button');
+    const first = document.querySelector('.dialog [aria-invalid], .dialog > [role=alert] ~ * [name=typed]')
+      ?? document.querySelector('.dialog input, .dialog select, .dialog footer button');
     if (first instanceof HTMLElement) first.focus();
   });
 }
@@ -55,30 +59,26 @@ function show() {
  * @param {'plan' | 'run'} step
  */
 async function send(open, step) {
+  const { request, fields, values } = open;
   Object.assign(open, { busy: true, error: '' });
   redraw();
   try {
-    const response = await fetch(new URL(`api/v1/actions/${step}`, location.origin + location.pathname), {
-      method: 'POST',
-      headers: { 'Content-Type': 'application/json', 'X-Operator-Token': token },
-      body: JSON.stringify({ ...open.request, hash: open.plan?.hash, reason: open.reason, width: columns() }),
-      signal: AbortSignal.timeout(TIMEOUT_MILLIS),
-    });
-    if (!response.headers.get('Content-Type')?.includes('json')) {
-      open.error = await response.text();
-      if (response.status === 403 || response.status === 429) token = '';
-    } else if (response.status === 202) {
-      open.entry = await response.json();
+    // The text of a storage action's plan is part of its hash, so it must not depend on the window.
+    const form = request.fields ? { fields: { ...request.fields, ...submitted(fields, values) }, width: 200 } : { width: columns() };
+    const { status, json, error } = await post(step, request, { ...form, hash: open.plan?.hash, reason: values.reason });
+    open.error = error;
+    if (status === 202) {
+      open.entry = json;
       void follow(open);
-    } else {
-      open.plan = await response.json();
-      if (!response.ok) open.error = 'The situation has changed, so nothing was started. Review the new plan.';
+    } else if (json) {
+      open.plan = json;
+      if (status === 409) open.error = 'The situation has changed, so nothing was started. Review the new plan.';
     }
   } catch {
     open.error = step === 'run' ? 'The agent did not answer. The action may have started; see the history.' : 'The agent did not answer.';
   }
   open.busy = false;
-  show();
+  if (open === dialog) show();
 }
 
 /** @param {Dialog} open */
@@ -86,71 +86,98 @@ async function follow(open) {
   while (open.entry?.state === 'RUNNING') {
     await new Promise(resolve => setTimeout(resolve, POLL_MILLIS));
     try {
-      const { latest } = await get('actions', TIMEOUT_MILLIS);
-      open.entry = latest?.id === open.entry.id ? latest : { ...open.entry, state: 'ENDED', text: 'See the history for the result.' };
+      open.entry = await get(`actions/${open.entry.id}`, TIMEOUT_MILLIS);
       open.error = '';
     } catch {
+      if (open !== dialog) return;
       open.error = 'The agent does not answer. The page keeps asking.';
     }
     redraw();
   }
-  forget('history');
   forget('plugins');
 }
 
 /**
  * @param {Dialog} open
- * @param {'typed' | 'reason'} name
- * @param {string} label
- * @param {object} attributes
+ * @returns {Stage}
  */
-function field(open, name, label, attributes) {
-  return h('label', { key: name }, label, h('input', {
-    ...attributes, name, required: true, value: open[name],
-    oninput: (/** @type {{ target: HTMLInputElement }} */ event) => { open[name] = event.target.value; },
-  }));
+function formStage(open) {
+  const { request, fields, values, plan } = open;
+  const error = plan?.text.replace(/^(sfo [a-z ]+|error): /, '').replace(/\n(See: | {2}|hint: )[^]*/, '');
+  return {
+    content: [applicable(fields, values).map(field => fieldView(field, values, field.name === plan?.field ? error : '')), tokenField(request)],
+    label: 'Show the plan',
+    submit: () => {
+      const differing = fields.find(({ name, repeats }) => repeats && values[name] !== values[repeats]);
+      open.plan = differing && { command: '', hash: '', field: differing.name, text: 'The passwords do not match.' };
+      if (differing) show();
+      else void send(open, 'plan');
+    },
+  };
 }
 
+/** @param {Plan} plan */
+const failoverSummary = plan => [
+  h('p', {}, 'This appliance takes over the volumes, the shares and the address. If a step fails, all steps are undone.'),
+  plan.unfenced && h('p.notice.warning.unfenced', {}, 'Confirm only if the other appliance is powered off or disconnected. No lease or fence device '
+    + 'stops it. If it still serves clients, both copies change (split brain), and the changes to one of them will be lost.'),
+  plan.reasons?.map(reason => h('p.notice.warning', {}, reason.text)),
+];
+
 /**
- * What the dialog shows now, and the label and effect of its main button.
  * @param {Dialog} open
- * @returns {{ content: unknown, label?: string, submit?: () => void }}
+ * @param {Plan} plan
+ * @returns {Stage}
  */
-function stage(open) {
-  const { plan, entry } = open;
-  if (entry) {
-    const [tone, text] = { RUNNING: ['busy', 'Running. You can close this; the action continues.'], DONE: ['ok', 'Done'], ENDED: ['neutral', 'Ended'] }[entry.state] ?? ['critical', 'Failed'];
-    return { content: [h('p.notice.result', { class: tone, role: 'status' }, text), entry.text && h('pre', { tabindex: 0 }, entry.text)] };
-  }
-  if (!token) {
-    return {
-      content: field(open, 'typed', 'Operator token', { type: 'password', autocomplete: 'current-password', pattern: '[ -~]+' }),
-      label: 'Show the plan',
-      submit: () => {
-        [token, open.typed] = [open.typed.trim(), ''];
-        void send(open, 'plan');
-      },
-    };
-  }
-  if (!plan) return open.busy ? { content: note('Preparing the plan…') } : { content: null, label: 'Try again', submit: () => void send(open, 'plan') };
-  const text = [h('code', {}, plan.command), h('pre', { tabindex: 0 }, plan.text)];
+function planStage(open, plan) {
+  const { request } = open;
+  const back = open.fields.length > 0;
+  const text = h('pre', { tabindex: 0 }, plan.text);
+  const equivalent = plan.command && command(plan.command);
   if (!plan.hash) {
-    return { content: [h('p.notice.critical', {}, `This would be refused.${open.request.plugin ? '' : ' Overrides and accepting loss need a terminal.'}`), text] };
+    const more = request.plugin || request.fields ? '' : ' Overrides and accepting loss need a terminal.';
+    return { back, content: [h('p.notice.critical', {}, `This would be refused.${more}`), text, equivalent] };
   }
+  const reason = { name: 'reason', label: `Reason, for the history${request.fields ? ' (optional)' : ''}`, required: !request.fields, attributes: { maxlength: 500 } };
   return {
-    content: [text, field(open, 'reason', 'Reason, for the history', { type: 'text', maxlength: 500, autocomplete: 'off' })],
+    back,
+    content: [
+      request.action === 'failover' ? [failoverSummary(plan), h('details', {}, h('summary', {}, 'Checks and steps'), text)] : text,
+      equivalent,
+      fieldView(reason, open.values),
+    ],
     label: 'Confirm',
     submit: () => void send(open, 'run'),
   };
 }
 
+/**
+ * What the dialog shows now, and the label and effect of its main button.
+ * @param {Dialog} open
+ * @returns {Stage}
+ */
+function stage(open) {
+  const { plan, entry, fields } = open;
+  if (entry) {
+    const [tone, text] = { RUNNING: ['busy', 'Running. You can close this; the action continues.'], DONE: ['ok', 'Done'] }[entry.state] ?? ['critical', 'Failed'];
+    return { back: tone === 'critical' && fields.length > 0, content: [h('p.notice.result', { class: tone, role: 'status' }, text), entry.text && h('pre', { tabindex: 0 }, entry.text)] };
+  }
+  if (!hasToken(open.request) || fields.some(field => !plan || field.name === plan.field)) return formStage(open);
+  if (plan) return planStage(open, plan);
+  return open.busy ? { content: note('Preparing the plan…') } : { content: null, label: 'Try again', submit: () => void send(open, 'plan') };
+}
+
 export function dialogView() {
   const open = dialog;
   if (!open) return null;
-  const { content, label, submit } = stage(open);
+  const { content, label, submit, back } = stage(open);
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
     if (!open.busy) submit?.();
+  };
+  const goBack = () => {
+    Object.assign(open, { plan: undefined, entry: undefined, error: '' });
+    show();
   };
   return h('div.backdrop', {}, h('form.dialog', { role: 'dialog', 'aria-modal': 'true', 'aria-label': open.title, onsubmit },
     h('h2', {}, open.title),
@@ -158,6 +185,7 @@ export function dialogView() {
     h('div.content', {}, content),
     h('footer', {},
       h('button', { type: 'button', onclick: close }, label ? 'Cancel' : 'Close'),
+      back && h('button', { type: 'button', onclick: goBack }, 'Back'),
       label && h('button.primary', { type: 'submit', 'aria-disabled': String(open.busy) }, open.busy ? 'Please wait…' : label))));
 }
 

@@ -1,25 +1,25 @@
-// The operations that this appliance has run.
+// The operations that the members have run.
 
-import { resource } from './api.js';
 import { h } from './dom.js';
 import { utc } from './format.js';
 import { pagedList } from './list.js';
 import { newestFirst } from './model.js';
+import { ageNotices, listsOf } from './reports.js';
 import { durationOf, outcomeOf, timeline, titleOf } from './timeline.js';
 import { badge, empty, loaded, muted, note } from './widgets.js';
 
-export function historyPage({ groups, self, now }) {
-  const version = groups.map(group => `${group.claim.id} ${group.state} ${group.latest?.state}`).join();
-  const running = groups.map(group => group.operation).filter(Boolean);
-  return h('section.card', {}, loaded(resource('history', 30000, version), operations => pagedList({
+export function historyPage(cluster) {
+  const { groups, self, now } = cluster;
+  const running = groups.filter(group => group.operation).map(({ operation }) => ({ ...operation, member: self, key: `${operation.id} ${operation.started}` }));
+  return h('section.card', {}, ageNotices(cluster), loaded(listsOf(cluster), ({ history }) => pagedList({
     noun: 'operations',
-    rows: operations.map(operation => running.find(other => other.id === operation.id) ?? operation).sort(newestFirst),
+    rows: [...running, ...history.filter(({ key }) => !running.some(other => other.key === key))].sort(newestFirst),
     text: operation => [operation.group, operation.kind, outcomeOf(operation).label, operation.operator, operation.reason, utc(operation.started)].join(' '),
-    none: empty(`${self} has not run any operation. Each appliance keeps its own history.`),
-    render: rows => h('ul.rows', {}, rows.map(operation => h('li', { key: operation.id }, h('details.operation', {},
+    none: empty('No member has reported an operation.'),
+    render: rows => h('ul.rows', {}, rows.map(operation => h('li', { key: operation.key }, h('details.operation', {},
       h('summary', {},
         h('div', {}, h('strong', {}, [titleOf(operation), operation.group].filter(Boolean).join(' of ')), note(operation.reason)),
-        muted(utc(operation.started)),
+        muted(`${operation.member} · ${utc(operation.started)}`),
         h('div.outcome', {}, muted(durationOf(operation, now)), badge(outcomeOf(operation)))),
       timeline(operation))))),
   })));

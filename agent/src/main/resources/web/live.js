@@ -9,12 +9,13 @@ const TIMEOUT_MILLIS = 5000;
 const GRACE_MILLIS = 3000;
 
 /** lost and overviewError are messages, or null. receivedAt is the browser's time of the last status. */
-export const live = { status: null, overview: null, receivedAt: 0, lost: null, overviewError: null };
+export const live = { status: null, overview: null, cluster: null, receivedAt: 0, lost: null, overviewError: null };
 let overviewAt = 0;
 
 export function startPolling() {
   poll(readStatus, () => (isEventful() ? 400 : 1500));
   poll(readOverview, () => (isEventful() ? 1000 : 2000));
+  poll(readCluster, () => 2000);
 }
 
 async function readStatus() {
@@ -32,6 +33,14 @@ async function readOverview() {
     overviewAt = Date.now();
   } catch (error) {
     if (Date.now() - overviewAt > 2 * GRACE_MILLIS) live.overviewError = error.message;
+  }
+}
+
+async function readCluster() {
+  try {
+    live.cluster = await get('cluster', TIMEOUT_MILLIS);
+  } catch (error) {
+    live.cluster?.members.forEach(member => { member.error = error.message; });
   }
 }
 

@@ -8,7 +8,7 @@ const STALE_MILLIS = 120000;
 /** The state changes a moment before the status contains the operation's steps. */
 export const isOperating = group => OPERATING.includes(group.state);
 
-export function clusterOf({ status, overview, overviewError, lost }, now) {
+export function clusterOf({ status, overview, cluster, overviewError, lost }, now) {
   const problem = overviewError ?? (overview && now - Date.parse(overview.at) > STALE_MILLIS ? 'The last check is out of date.' : null);
   // After a lost connection the whole page is marked as old, and keeps what was last known.
   const observed = problem && !lost ? null : overview;
@@ -24,13 +24,14 @@ export function clusterOf({ status, overview, overviewError, lost }, now) {
     version: status.version,
     members,
     isDown: name => members.some(member => member.appliance === name && member.down),
-    groups: status.groups.map(group => groupOf(group, observed)),
+    groups: status.groups.map(group => groupOf(group, observed, cluster)),
+    reports: cluster?.members ?? [],
     observed,
     problem,
   };
 }
 
-function groupOf(group, observed) {
+function groupOf(group, observed, cluster) {
   const { definition } = group;
   const { name } = definition;
   const then = observed?.status.groups.find(other => other.definition.name === name);
@@ -50,7 +51,7 @@ function groupOf(group, observed) {
       ...volume,
       group: name,
       mirror: group.mirrors.find(mirror => mirror.volume === volume.name),
-      usage: observed?.usage.find(usage => usage.group === name && usage.volume === volume.name),
+      usage: cluster?.usage.find(usage => usage.group === name && usage.volume === volume.name),
     })),
     readiness: current ? observed.readiness[name] : undefined,
     latest: group.operation ?? operations.sort(newestFirst)[0],

@@ -1,6 +1,6 @@
 // The first page: each group's state and next command, the cluster, and a summary of each group.
 
-import { actionsCard } from './actions.js';
+import { actionsCard, buttonFor } from './actions.js';
 import { adviceFor } from './advice.js';
 import { clusterDrawing } from './cluster.js';
 import { command, remedy } from './command.js';
@@ -25,7 +25,7 @@ export function adviceList(cluster) {
 /** Without a connection, no verdict or command is offered: it may no longer be right. */
 export function overviewPage(cluster, lost) {
   return [
-    !lost && (cluster.groups.length > 0 ? adviceList(cluster).map(verdict) : verdict(withoutGroups(cluster))),
+    !lost && (cluster.groups.length > 0 ? adviceList(cluster).map(advice => verdict(advice, cluster)) : verdict(withoutGroups(cluster), cluster)),
     !lost && actionsCard(cluster),
     cluster.groups.filter(group => group.operation).map(group => operationCard(group, cluster)),
     h('div.columns', { class: cluster.members.length > 3 && 'single' },
@@ -48,11 +48,11 @@ function withoutGroups({ members, self }) {
     };
 }
 
-function verdict({ group, tone, headline, detail, next }) {
+function verdict({ group, tone, headline, detail, next }, { self }) {
   return h('section.verdict', { key: group?.name, class: tone },
     h('div.emblem', {}, icon(tone)),
     h('div.message', {}, h('h2', {}, headline), h('p', {}, detail), group?.waiting && remedy(`Waiting: ${group.waiting}`)),
-    next && h('div.next', {}, note(`${next.purpose}, run on ${next.on}:`), command(next.command, next.on)));
+    next && h('div.next', {}, buttonFor(next, self) || [note(`${next.purpose}, run on ${next.on}:`), command(next.command, next.on)]));
 }
 
 function alertsCard({ observed, problem, now }) {
@@ -76,7 +76,7 @@ function groupSection(group, cluster) {
       h('span.tag', { title: `The state on ${cluster.self}` }, words(group.state)),
       h('div.links', {},
         link('volumes', group.volumes.length, 'volume'), link('shares', group.shares.length, 'share'),
-        link('targets', group.targets.length, 'target'), link('services', group.services.length, 'service'))),
+        link('targets', group.targets.length, 'target'), link('services', group.services.length, 'job'))),
     h('div.columns', {},
       readinessCard(group, cluster),
       h('div.stack', {},

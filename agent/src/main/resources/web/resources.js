@@ -3,12 +3,15 @@
 import { h } from './dom.js';
 import { ago, size, utc, words } from './format.js';
 import { pagedList, table } from './list.js';
+import { mountLines } from './mounts.js';
+import { ageNotices, jobsOf } from './reports.js';
+import { actionsColumn, creationBar, jobButtons, shareButtons, targetButtons } from './storage.js';
 import { badge, empty, muted, note } from './widgets.js';
 
 const SERVICE_STATES = {
   WAITING: { tone: 'ok', label: 'Scheduled' },
   RUNNING: { tone: 'busy', label: 'Running' },
-  DISABLED: { tone: 'neutral', label: 'Disabled' },
+  DISABLED: { tone: 'neutral', label: 'Paused' },
   SUSPENDED: { tone: 'warning', label: 'Suspended' },
   RESUMING: { tone: 'busy', label: 'Resuming' },
   ELSEWHERE: { tone: 'neutral', label: 'Runs on the active appliance' },
@@ -27,27 +30,30 @@ function outages(groups) {
     .map(reason => h('p.notice.critical', {}, badge({ tone: 'critical', label: 'Unavailable' }), `${group.name}: ${reason.text}`)));
 }
 
-export function sharesPage({ groups }) {
+export function sharesPage(cluster) {
+  const { groups } = cluster;
   const options = share => Object.entries(share.options).filter(([key]) => key !== 'comment').map(([key, value]) => `${key} = ${value}`);
-  return h('section.card', {}, outages(groups), pagedList({
+  return [creationBar('share-create', cluster), h('section.card', {}, outages(groups), pagedList({
     noun: 'shares',
     rows: rowsOf(groups, 'shares'),
     text: share => [share.name, share.group, share.protocol, share.volume, share.path, ...share.clients, ...Object.values(share.options)].join(' '),
     none: none('shares', 'share'),
     render: table({
-      Share: share => [h('strong', {}, share.name), note(share.options.comment)],
+      Share: share => [h('strong', {}, share.name), note(share.options.comment), mountLines(share, groups)],
       Protocol: share => h('span.tag', {}, share.protocol),
       Group: share => share.group,
       Directory: share => h('code', {}, `${share.volume}:/${share.path || 'data'}`),
       Access: share => `${share.readOnly ? 'Read-only' : 'Read-write'}${share.guest ? ', guests' : ''}`,
       // Options such as "hosts deny" and "valid users" change who may connect, so all of them are shown.
       Clients: share => [share.clients.join(', ') || muted('No address list'), options(share).map(note)],
+      ...actionsColumn(shareButtons, cluster),
     }, keyOf),
-  }));
+  }))];
 }
 
-export function targetsPage({ groups }) {
-  return h('section.card', {}, outages(groups), pagedList({
+export function targetsPage(cluster) {
+  const { groups } = cluster;
+  return [creationBar('target-create', cluster), h('section.card', {}, outages(groups), pagedList({
     noun: 'targets',
     rows: rowsOf(groups, 'targets'),
     text: target => [target.name, target.group, target.iqn, ...target.initiators, ...target.clients].join(' '),
@@ -57,8 +63,9 @@ export function targetsPage({ groups }) {
       Group: target => target.group,
       LUNs: luns,
       Initiators: target => [[...target.initiators, ...target.clients].join(', ') || 'Any', target.chapUser && note(`CHAP user ${target.chapUser}`)],
+      ...actionsColumn(targetButtons, cluster),
     }, keyOf),
-  }));
+  }))];
 }
 
 function luns(target) {
@@ -66,27 +73,25 @@ function luns(target) {
   return lines.length <= 4 ? lines : h('details', {}, h('summary', {}, `${lines.length} LUNs`), lines);
 }
 
-export function servicesPage({ groups, observed, now }) {
-  const rows = rowsOf(groups, 'services').map(service => ({
-    ...service,
-    view: observed?.services.find(view => view.group === service.group && view.service.name === service.name),
-  }));
-  return h('section.card', {}, pagedList({
+export function servicesPage(cluster) {
+  const { groups, now } = cluster;
+  return [creationBar('auto-create', cluster), h('section.card', {}, ageNotices(cluster, groups.map(group => group.active)), pagedList({
     noun: 'services',
-    rows,
+    rows: jobsOf(cluster),
     text: service => [service.name, service.group, service.kind, service.volume, service.destination].join(' '),
     none: none('auto-services', 'auto'),
     render: table({
       Service: service => [h('strong', {}, service.name),
         note(`${words(service.kind)} of ${service.group}/${service.volume}${service.destination ? ` to ${service.destination}` : ''}`)],
-      State: ({ view }) => badge(SERVICE_STATES[view?.state] ?? { tone: 'neutral', label: 'Unknown' }),
+      State: ({ view, current }) => badge(SERVICE_STATES[current && view?.state] ?? { tone: 'neutral', label: 'Unknown' }),
       Schedule: service => [h('code', {}, service.schedule), ' ', muted(service.zone), service.view?.next && note(`Next: ${utc(service.view.next)}`)],
       'Last run': ({ view }) => lastRun(view?.runs[0], now),
+      ...actionsColumn(jobButtons, cluster),
     }, keyOf),
-  }));
+  }))];
 }
 
 function lastRun(run, now) {
-  if (!run) return muted('None known here');
+  if (!run) return muted('None reported');
   return [badge({ tone: RUN_TONES[run.outcome], label: words(run.outcome) }), note(`${ago(run.started, now)} on ${run.appliance}`), note(run.text)];
 }

@@ -6,6 +6,7 @@ import { remedy } from './command.js';
 import { h } from './dom.js';
 import { span, utc } from './format.js';
 import { pagedList, table } from './list.js';
+import { softwareOf } from './software.js';
 import { badge, card, empty, loaded, muted, note } from './widgets.js';
 
 const EXPIRY_WARNING_MILLIS = 30 * 86400000;
@@ -18,14 +19,13 @@ export function systemPage({ self, now }) {
       Expires: row => [badge(expiry(Date.parse(row.expires) - now)), note(utc(row.expires))],
     }, row => row.role)([{ ...certificate, role: 'Appliance' }, { ...authority, role: 'Authority' }]))),
     // Listing the plugins starts processes on the appliance.
-    card('Plugins', muted(`On ${self}. A group needs only the plugins that it uses.`), loaded(resource('plugins', 300000), plugins => pagedList({
-      noun: 'plugins',
-      rows: plugins,
-      text: plugin => `${plugin.name} ${plugin.family} ${plugin.lacks.join(' ')}`,
-      none: empty('No plugins were found.'),
+    card('Software', muted(`On ${self}. A group needs only what it uses.`), loaded(resource('plugins', 300000), plugins => pagedList({
+      noun: 'software',
+      rows: softwareOf(plugins),
+      text: plugin => `${plugin.title} ${plugin.purpose} ${plugin.lacks.join(' ')}`,
+      none: empty('This agent uses no other software.'),
       render: table({
-        Plugin: plugin => h('strong', {}, plugin.name),
-        Family: plugin => plugin.family,
+        Software: plugin => [h('strong', {}, plugin.title), note(plugin.purpose)],
         Version: plugin => plugin.version,
         State: plugin => [badge(plugin.usable ? { tone: 'ok', label: 'Usable' } : { tone: 'neutral', label: 'Not usable' }), pluginButton(plugin), plugin.lacks.map(lack => remedy(`Needs ${lack}`))],
       }, plugin => plugin.name),

@@ -4,10 +4,12 @@ import { h } from './dom.js';
 import { ago, size, span } from './format.js';
 import { pagedList, table } from './list.js';
 import { bySnapshots, kindOf, replicationOf } from './replication.js';
+import { ageNotices, CURRENT_MILLIS } from './reports.js';
 import { badge, empty, meter, muted, note } from './widgets.js';
 
-export function volumesPage({ groups, now }) {
-  return h('section.card', {}, pagedList({
+export function volumesPage(cluster) {
+  const { groups, now } = cluster;
+  return h('section.card', {}, ageNotices(cluster, groups.map(group => group.active)), pagedList({
     noun: 'volumes',
     rows: groups.flatMap(group => group.volumes),
     text: volume => `${volume.group}/${volume.name} ${kindOf(volume)} ${volume.fileSystem} ${replicationOf(volume).label}`,
@@ -56,11 +58,11 @@ function resync({ phase, doneBytes, totalBytes, bytesPerSecond }) {
 }
 
 function usage(volume) {
-  if (!volume.usage) return muted('Not measured on this appliance');
-  const { usedBytes, totalBytes } = volume.usage;
+  if (!volume.usage) return muted('Not measured');
+  const { usedBytes, totalBytes, age } = volume.usage;
   const fraction = totalBytes > 0 ? usedBytes / totalBytes : 0;
   const full = fraction >= 0.9;
   return h('div.progress', {},
     meter('Space used', fraction, full ? 'warning' : 'neutral'),
-    note(`${size(usedBytes)} of ${size(totalBytes)} used (${Math.round(100 * fraction)}%)${full ? ', nearly full' : ''}`));
+    note(`${size(usedBytes)} of ${size(totalBytes)} used (${Math.round(100 * fraction)}%)${full ? ', nearly full' : ''}${age > CURRENT_MILLIS ? `, ${span(age)} ago` : ''}`));
 }

@@ -77,6 +77,9 @@ class RecommendedSetupIT extends Scenario {
         });
 
         dashboard.await(a.address(), "api/v1/status", "g1");
+        dashboard.await(b.address(), "api/v1/charts/g1/tank", "latencyMillis");
+        dashboard.await(b.address(), "api/v1/cluster", "https://" + a.address());
+        dashboard.await(b.address(), "api/v1/cluster/lists", "\"service\":\"daily\"");
         writers.assertNothingLost();
         assertThat(idle.sh("cat " + idleMount + "/idle")).isEqualTo("hello\n");
     }
@@ -157,6 +160,9 @@ class RecommendedSetupIT extends Scenario {
         assertThat(StockClients.of(cluster).smb("docs", "allinfo hello").out())
                 .as("Previous Versions")
                 .contains("@GMT-");
+        String snapshot = b.sfo.must("snapshot list g1").json().at("/0/name").asText();
+        assertThat(b.sfo.must("snapshot browse g1 " + snapshot).json().path("entries"))
+                .isNotEmpty();
         assertThat(a.sh("cat /proc/drbd")).contains("ro:Primary/Secondary");
         assertThat(a.sh("wg show all endpoints")).contains(b.address() + ":10809");
         assertThat(a.sh("ip netns exec sfo-g1 nft list tables")).contains("netdev lease_");

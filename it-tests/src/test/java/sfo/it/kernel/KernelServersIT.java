@@ -70,6 +70,8 @@ class KernelServersIT extends Scenario {
             runAutoServices(active);
         };
         verify.accept(a);
+        assertThat(b.sfo.must("clients demo").json().findValuesAsText("protocol"))
+                .contains("NFS", "iSCSI");
         var standbyBefore = b.dump();
 
         cluster.failOverTo(b);

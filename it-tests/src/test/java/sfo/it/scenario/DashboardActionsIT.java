@@ -89,10 +89,14 @@ class DashboardActionsIT extends Scenario {
         browser.emulate(360, 740, "dark");
         a.cutPower();
         b.sfo.awaitDryRun("failover demo");
-        browser.awaitText(".actions", "Fail over demo to b");
+        browser.awaitText(".verdict button", "Fail over demo to b");
         browser.screenshot("actions-phone");
         open("failover");
-        browser.awaitText(".dialog", "Promote volume tank", "Confirm");
+        browser.awaitText(".dialog", "sfo failover demo", "Confirm");
+        assertThat(browser.count(".dialog .unfenced")).isOne();
+        browser.click(".dialog summary");
+        browser.awaitText(".dialog", "Promote volume tank");
+        browser.click(".dialog [name=reason]");
         assertThat(browser.evaluate("document.querySelector('.dialog').getBoundingClientRect().bottom")
                         .asInt())
                 .isLessThanOrEqualTo(740);

@@ -75,12 +75,13 @@ class DashboardIT extends Scenario {
                   const status = await response.json();
                   const [group] = status.groups;
                   Object.assign(group.definition, {
-                    members: ['a', 'b', 'c'], replicas: ['a', 'b'], autoFailover: {}, units: ['postgresql@15-main.service'] });
+                    members: ['a', 'b', 'c'], replicas: ['a', 'b'], tiebreaker: { host: 'nas', share: 'sfo' },
+                    autoFailover: {}, units: ['postgresql@15-main.service'] });
                   group.reasons.push({ code: 'AUTO-FAILOVER-STOPPED', weight: 'WARNS', mend: '',
                     text: 'automatic failover has stopped after two failovers within an hour' });
                   return Response.json(status);
                 })""");
-        browser.awaitText(PROTECTION, "Spares: c", "Stopped", "postgresql@15-main.service");
+        browser.awaitText(PROTECTION, "Spares: c", "//nas/sfo", "Stopped", "postgresql@15-main.service");
         browser.evaluate("document.querySelector(arguments[0]).scrollIntoView()", PROTECTION);
         browser.screenshot("protection");
         assertFitsAPhone("protection-phone");
@@ -94,6 +95,10 @@ class DashboardIT extends Scenario {
         assertThat(nextCommandAfter("check.reasons.push({ code: 'MIRROR-BEHIND', weight: 'LOSSY' })"))
                 .isEqualTo("sfo check demo");
         assertThat(nextCommandAfter("check.reasons.push({ code: 'NO-BACKUP', weight: 'BLOCKS' })"))
+                .isEqualTo("sfo check demo");
+        assertThat(
+                        nextCommandAfter(
+                                "reported.overview.down = []; check.reasons.push({ code: 'RESOURCE-OFFLINE', weight: 'WARNS' })"))
                 .isEqualTo("sfo check demo");
         assertThat(nextCommandAfter("group.mirrors[0].sync = 'OUTDATED'"))
                 .as("the check is older than the status")
@@ -171,7 +176,7 @@ class DashboardIT extends Scenario {
         browser.awaitText(VERDICT, "b is ready to take over demo");
 
         visit("history", "Failover, then undo of demo", "Released", REASON);
-        browser.click(".operation summary");
+        browser.evaluate("document.querySelectorAll('.operation summary').forEach(row => row.click())");
         browser.awaitText(".operation .step[data-state=undone]", "Promote volume tank");
         assertNoMarkupFromUsers();
         browser.screenshot("history");
@@ -180,13 +185,13 @@ class DashboardIT extends Scenario {
     private void listsTheResources() throws IOException {
         visit("volumes", "demo/tank", "96 MiB", "Up to date");
         visit("targets", ":demo:vm", "16 MiB");
-        visit("services", "offsite", "Runs on the active appliance");
-        visit("system", "SmbServer", "Usable", "CN=b");
+        visit("services", "offsite", "Scheduled");
+        visit("system", "Samba", "DRBD", "Usable", "CN=b");
         visit("shares", "NFS", COMMENT);
         assertNoMarkupFromUsers();
 
         a.sfo.must("share set demo s --option comment=Archive");
-        visit("backups", "Valid", "/comment");
+        visit("backups", "Valid", "› comment");
         browser.awaitText(".diff ins", "Archive");
         assertThat(browser.text(".diff del")).contains(COMMENT);
         assertNoMarkupFromUsers();

@@ -40,11 +40,11 @@ class DashboardSnapshotsIT extends Scenario {
 
         cluster.awaitReady(a);
         a.cutPower();
-        browser.awaitText(".page .notice", "a, is not responding");
+        browser.awaitText(".page .notice", "a is not responding");
         assertThat(browser.text(COPIES)).contains(" ago").doesNotContain("On time");
         browser.screenshot("snapshots-outage");
         b.sfo.whenReady("failover demo");
-        browser.awaitText(".page .notice", "demo/tank may be missing");
+        browser.awaitText(".page .notice", "a is not responding", " ago");
         browser.awaitText(COPIES, "On time");
         browser.screenshot("snapshots-failed-over");
         showsTheGracePeriod();
@@ -73,7 +73,7 @@ class DashboardSnapshotsIT extends Scenario {
                 Promise.all(['live', 'model', 'snapshots'].map(name => import(`/${name}.js`)))
                   .then(([{ live }, { clusterOf }, { snapshotsPage }]) =>
                     JSON.stringify(snapshotsPage(clusterOf(live, Date.now() + 60.5 * 86400e3))))""").asText())
-                .contains("Overdue", "60 days ago", "Disabled")
+                .contains("Overdue", "60 days ago", "Paused")
                 .doesNotContain("On time");
     }
 

@@ -157,7 +157,8 @@ class FlushCountTest extends ServedDisk {
                         until grep -qs attached trace; do kill -0 $!; sleep 0.1; done
                     done""", String.join(" ", host.processes()));
 
-            assertThat(unmap ? initiator.unmap(2) : initiator.fill((byte) 7, 64)).isNotZero();
+            assertThat(unmap ? initiator.unmap(2) : initiator.fill((byte) 7, 64))
+                    .isNotZero();
         }
     }
 }

@@ -1,0 +1,89 @@
+// @ts-check
+// What the members report to each other. The agent keeps the last report of a member that is down.
+
+import { resource } from './api.js';
+import { h } from './dom.js';
+import { span } from './format.js';
+import { icon } from './icons.js';
+
+/** @typedef {{ name: string, kind: string, volume: string, path: string, destination: string, schedule: string, enabled: boolean,
+ *   since: string }} Service */
+/** @typedef {{ group: string, service: Service, state: string, runs: { outcome: string, text: string }[], lastSuccess?: string,
+ *   overdueAt?: string }} View */
+/** @typedef {Service & { group: string, view?: View, current: boolean }} Job */
+/** @typedef {{ group: string, volume: string, name: string, takenAt: string, origin: string, service?: string,
+ *   appliance?: string, mountedAt?: string }} Snapshot */
+/** @typedef {{ id: string, group: string, kind: string, started: string }} Operation */
+/** @typedef {{ appliance: string, url: string, age?: number, error: string, revision: number, services: View[] }} Report */
+/** @typedef {{ name: string, uid: number, groups: Record<string, number> }} User */
+/** @typedef {{ name: string, active: string | null, state: string, operation?: object, addresses: string[], services: Service[],
+ *   volumes: { name: string }[], definition: { members: string[], users?: User[] } }} Group */
+/** @typedef {{ self: string, groups: Group[], now: number, reports: Report[], isDown: (name: string) => boolean }} Cluster */
+
+/** Longer than the interval at which the agent asks while no page is open. */
+export const CURRENT_MILLIS = 45000;
+
+/**
+ * @param {Report} report
+ * @param {Cluster} cluster
+ */
+const isCurrent = ({ appliance, age, error }, { isDown }) => !isDown(appliance) && !error && age !== undefined && age < CURRENT_MILLIS;
+
+/**
+ * Says how old the values of these members are, unless they are current. The default is the members of all groups.
+ * @param {Cluster} cluster
+ * @param {(string | null)[]} [names]
+ */
+export function ageNotices(cluster, names = cluster.groups.flatMap(group => group.definition.members)) {
+  return cluster.reports.filter(report => names.includes(report.appliance) && !isCurrent(report, cluster))
+    .map(({ appliance, age, error }) => h('p.notice.warning.age', { key: appliance }, icon('warning'),
+      cluster.isDown(appliance) ? `Appliance ${appliance} is not responding. ` : `Appliance ${appliance} has not reported${error && ` (${error})`}. `,
+      age === undefined ? 'Its values are missing.' : `Its values are from ${span(age)} ago.`));
+}
+
+/**
+ * The auto-services, with the runs that their active appliance has reported.
+ * @param {Cluster} cluster
+ * @returns {Job[]}
+ */
+export function jobsOf(cluster) {
+  return cluster.groups.flatMap(({ name, active, services }) => {
+    const report = cluster.reports.find(each => each.appliance === active);
+    return services.map(service => ({
+      ...service, group: name, current: report !== undefined && isCurrent(report, cluster),
+      view: report?.services.find(view => view.group === name && view.service.name === service.name),
+    }));
+  });
+}
+
+/**
+ * The history and the snapshots of all members, as a resource of api.js.
+ * @param {Cluster} cluster
+ */
+export function listsOf({ reports, groups }) {
+  /** @type {{ data?: Record<string, { history: Operation[], snapshots: Snapshot[], problems: string[] }>, error?: string }} */
+  const { data, error } = resource('cluster/lists', 30000, reports.map(report => report.revision).join());
+  const members = Object.entries(data ?? {});
+  const history = members.flatMap(([member, lists]) => lists.history.map(operation => ({ ...operation, member, key: `${operation.id} ${operation.started}` })));
+  // What is stored on a volume is also in the last report of a former active appliance.
+  const snapshots = members.flatMap(([member, lists]) => lists.snapshots
+    .filter(snapshot => groups.some(group => group.name === snapshot.group && (snapshot.appliance || group.active === member))));
+  return {
+    error,
+    data: data && {
+      history: [...new Map(history.map(operation => [operation.key, operation])).values()],
+      snapshots,
+      complete: groups.every(group => group.definition.members.every(member => data[member]?.problems.length === 0)),
+      problems: members.flatMap(([member, lists]) => lists.problems.map(problem => `On ${member}: ${problem}`)),
+    },
+  };
+}
+
+/**
+ * Links to the same page on the other members.
+ * @param {Cluster} cluster
+ */
+export function memberLinks({ reports, self }) {
+  return reports.filter(({ appliance, url }) => appliance !== self && /^https?:\/\//.test(url))
+    .map(({ appliance, url }) => h('a.member', { key: appliance, href: url + location.hash }, `Dashboard of ${appliance}`));
+}

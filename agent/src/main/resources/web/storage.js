@@ -1,0 +1,132 @@
+// @ts-check
+// The buttons and forms of the storage actions. The agent's commands validate what is typed.
+
+import { resource } from './api.js';
+import { ask } from './confirm.js';
+import { h } from './dom.js';
+import { size } from './format.js';
+import { muted } from './widgets.js';
+
+/** @typedef {import('./fields.js').Field} Field */
+/** @typedef {import('./reports.js').Cluster} Cluster */
+/** @typedef {import('./reports.js').Group} Group */
+/** @typedef {{ group: string, name: string }} Item */
+/** @typedef {Item & { protocol: string, readOnly: boolean, guest: boolean, clients: string[], options: Record<string, string> }} Share */
+/** @typedef {Item & { volume: string }} Snapshot */
+
+export const storageEnabled = () => Boolean(resource('actions', 10000).data?.storageEnabled);
+
+const NAME = { name: 'name', label: 'Name', required: true };
+const PLAIN_NAME = { ...NAME, hint: 'Lower-case letters, digits, "-" and "_"' };
+const ACCESS = { name: 'access', label: 'Access', choices: { 'read-write': 'Read and write', 'read-only': 'Read only' } };
+const GUEST = { name: 'guest', label: 'Login', choices: { 'no-guest': 'Users with a password', guest: 'Anyone, without a password' } };
+const CLIENTS = { name: 'clients', label: 'Allowed clients', hint: 'Addresses or networks, such as 10.0.0.5, 10.1.0.0/24. If empty, all are allowed.' };
+const SECRET = { required: true, attributes: { type: 'password', autocomplete: 'new-password' } };
+const PASSWORDS = [{ ...SECRET, name: 'password', label: 'Password' }, { ...SECRET, name: 'repeated', label: 'Repeat the password', repeats: 'password' }];
+
+/** @type {Record<string, [string, (volume: Field) => Field[]]>} */
+const CREATIONS = {
+  'share-create': ['Create a share', volume => [
+    NAME,
+    { name: 'protocol', label: 'Protocol', choices: { smb: 'SMB', nfs: 'NFS' } },
+    volume,
+    { name: 'path', label: 'Directory', required: true, hint: 'A directory of the volume, such as projects. It is created if it is missing.' },
+    ACCESS,
+    { ...GUEST, when: values => values.protocol === 'smb' },
+    CLIENTS,
+  ]],
+  'user-add': ['Add a user', () => [NAME, ...PASSWORDS]],
+  'target-create': ['Create a target', volume => [
+    PLAIN_NAME,
+    volume,
+    { name: 'size', label: 'Size of the LUN', required: true, hint: 'Such as 100G. The space is reserved at once.' },
+    { name: 'initiators', label: 'Allowed initiators', hint: 'Their IQNs. If empty, all are allowed.' },
+  ]],
+  'snapshot-create': ['Take a snapshot', volume => [PLAIN_NAME, volume]],
+  'auto-create': ['Schedule snapshots', volume => [
+    PLAIN_NAME,
+    volume,
+    { name: 'schedule', label: 'Schedule', initial: '@daily', required: true, hint: '@hourly, @daily, @weekly, @monthly, or cron fields such as 0 3 * * *' },
+    { name: 'keep', label: 'Snapshots to keep', initial: '14', required: true, attributes: { inputmode: 'numeric' } },
+  ]],
+};
+
+/**
+ * Whether the group's active appliance would accept a change from here.
+ * @param {Group} group
+ * @param {Cluster} cluster
+ */
+const isChangeable = ({ active, operation, definition }, { self, isDown }) => active !== null && !isDown(active) && !operation && definition.members.includes(self);
+
+/**
+ * The bar above a list, with a button for each group.
+ * @param {string} action
+ * @param {Cluster} cluster
+ */
+export function creationBar(action, cluster) {
+  const [label, form] = CREATIONS[action];
+  if (!storageEnabled()) {
+    return resource('actions', 10000).data && h('div.creation', {}, muted('To make changes here, run: ', h('code', {}, 'sfo dashboard set --storage-actions on')));
+  }
+  const groups = cluster.groups.filter(group => group.volumes.length > 0 && isChangeable(group, cluster));
+  return h('div.creation', {}, groups.length === 0 ? muted('Changes need a group with a volume that is being served.') : groups.map(({ name, volumes }) => {
+    const volume = { name: 'volume', label: 'Volume', choices: Object.fromEntries(volumes.map(each => [each.name, each.name])) };
+    const title = cluster.groups.length > 1 ? `${label} in ${name}` : label;
+    return h('button.primary', { type: 'button', key: name, 'data-action': action, onclick: () => ask(title, { action, group: name, fields: {} }, form(volume)) }, title);
+  }));
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {Item} item
+ * @param {string} subject names the item in titles
+ * @param {Record<string, string>} fixed
+ * @param {[label: string, action: string, form?: Field[]][]} offers
+ */
+function buttons(cluster, { group, name }, subject, fixed, offers) {
+  return cluster.groups.some(each => each.name === group && isChangeable(each, cluster)) && offers.map(([label, action, form]) => h('button', {
+    type: 'button', 'data-action': action, 'aria-label': `${label}: ${subject}`,
+    onclick: () => ask(`${label}: ${subject}`, { action, group, fields: { name, ...fixed } }, form),
+  }, label));
+}
+
+/**
+ * A table's last column, which exists only while storage actions are on.
+ * @template Row
+ * @param {(row: Row, cluster: Cluster) => unknown} content
+ * @param {Cluster} cluster
+ * @returns {Record<string, (row: Row) => unknown>}
+ */
+export const actionsColumn = (content, cluster) => (storageEnabled() ? { Actions: row => h('div.row-actions', {}, content(row, cluster)) } : {});
+
+/** @type {(share: Share, cluster: Cluster) => unknown} */
+export const shareButtons = (share, cluster) => buttons(cluster, share, `${share.protocol} share ${share.name}`, { protocol: share.protocol.toLowerCase() }, [
+  ['Change', 'share-set', [
+    { ...ACCESS, initial: share.readOnly ? 'read-only' : 'read-write' },
+    { ...GUEST, initial: share.guest ? 'guest' : 'no-guest', when: () => share.protocol === 'SMB' },
+    // Showing only the hosts of an export's rules would drop their options unnoticed.
+    { ...CLIENTS, initial: share.options.Client_Rules ?? share.clients.join(', '), ifChanged: true },
+  ]],
+  ['Remove', 'share-destroy'],
+]);
+
+/** @type {(user: Item, cluster: Cluster) => unknown} */
+export const userButtons = (user, cluster) => buttons(cluster, user, `user ${user.name}`, {}, [['Set password', 'user-passwd', PASSWORDS], ['Remove', 'user-remove']]);
+
+/** @type {(target: Item & { luns: { number: number, bytes: number }[] }, cluster: Cluster) => unknown} */
+export const targetButtons = (target, cluster) => buttons(cluster, target, `target ${target.name}`, {}, [['Grow a LUN', 'target-grow', [
+  { name: 'lun', label: 'LUN', choices: Object.fromEntries(target.luns.map(lun => [lun.number, `${lun.number} (${size(lun.bytes)})`])) },
+  { name: 'size', label: 'New size', required: true, hint: 'Such as 200G' },
+]]]);
+
+/** @type {(job: Item & { enabled: boolean }, cluster: Cluster) => unknown} */
+export const jobButtons = (job, cluster) => buttons(cluster, job, `job ${job.name}`, {},
+  [['Run now', 'auto-run'], job.enabled ? ['Pause', 'auto-disable'] : ['Resume', 'auto-enable']]);
+
+/** @type {(snapshot: Snapshot, cluster: Cluster) => unknown} */
+export const destroyButton = (snapshot, cluster) => buttons(cluster, snapshot, `snapshot ${snapshot.name}`, { volume: snapshot.volume }, [['Destroy', 'snapshot-destroy']]);
+
+/** @type {(snapshot: Snapshot, path: string, cluster: Cluster) => unknown} */
+export const restoreButton = (snapshot, path, cluster) => buttons(cluster, snapshot, path, { volume: snapshot.volume, path }, [['Restore', 'snapshot-restore', [
+  { name: 'to', label: 'Restore to another path (optional)', hint: `Such as ${path}.restored. If empty, the current version is saved and then replaced.` },
+]]]);

@@ -1,0 +1,29 @@
+// @ts-check
+// The page of the groups' users.
+
+import { h } from './dom.js';
+import { pagedList, table } from './list.js';
+import { actionsColumn, creationBar, userButtons } from './storage.js';
+import { empty } from './widgets.js';
+
+/** @typedef {import('./reports.js').User & { group: string }} Row */
+
+/** @param {import('./reports.js').Cluster} cluster */
+export function usersPage(cluster) {
+  const identify = (/** @type {Row} */ user) => `${user.group} ${user.name}`;
+  /** @type {Record<string, (user: Row) => unknown>} */
+  const columns = {
+    User: user => h('strong', {}, user.name),
+    Group: user => user.group,
+    ID: user => user.uid,
+    'Unix groups': user => Object.keys(user.groups).join(', '),
+    ...actionsColumn(userButtons, cluster),
+  };
+  return [creationBar('user-add', cluster), h('section.card', {}, pagedList({
+    noun: 'users',
+    rows: cluster.groups.flatMap(({ name, definition }) => (definition.users ?? []).map(user => ({ ...user, group: name }))),
+    text: identify,
+    none: empty('No users have been added. The users of a domain are not listed here.'),
+    render: table(columns, identify),
+  }))];
+}

@@ -1,0 +1,265 @@
+package sfo.it.scenario;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.it.cluster.Cluster.TANK;
+import static sfo.it.cluster.Wait.until;
+import static sfo.it.harness.Browser.ENTER;
+import static sfo.it.harness.Browser.TAB;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Scenario;
+import sfo.it.cluster.client.StockClients;
+import sfo.it.harness.Browser;
+import sfo.ops.exec.Exec;
+import sfo.protocol.model.ShellWord;
+import sfo.testing.LongTest;
+
+/** An administrator does the daily work on the standby's dashboard, and fills in every form by keyboard. */
+@LongTest
+@SuppressWarnings("NullAway.Init")
+class DashboardStorageIT extends Scenario {
+    private static final String URL = "http://127.0.0.1:7802/#";
+    private static final String PASSWORD = "first 8c1f0";
+    private static final String SHARE = "Anna's $team";
+    private static final String MARKUP = "<img src=x onerror=alert(1)>";
+    private static final List<String> PAGES = List.of(
+            "overview",
+            "volumes",
+            "charts",
+            "clients",
+            "shares",
+            "users",
+            "targets",
+            "services",
+            "snapshots",
+            "history",
+            "backups",
+            "system");
+
+    private Browser browser;
+    private String token;
+
+    @Test
+    void aUserAShareAndARestoredFileOutliveAFailover() throws Exception {
+        create(localServers()
+                .tools("chromium", "chromedriver", "rsync", "tgtd")
+                .volume("--size 256M --fs btrfs")
+                .beforeStart(HostFiles::separateEtc));
+        Path secret = HostFiles.secretFile(cluster.folder().resolve("token"), "0123456789abcdef");
+        a.addSettings("sfo.http { listen = \"" + a.address() + ":7802\", token-file = \"" + secret
+                + "\", certificate = ${sfo.tls.certificate}, key = ${sfo.tls.key} }");
+        b.addSettings("sfo.http.listen = \"127.0.0.1:7802\"");
+        cluster.serve();
+        String operator = a.sfo.must("dashboard set --actions on")
+                .json()
+                .at("/body/operatorToken")
+                .asText();
+        browser = cluster.closeAtEnd(Browser.start(b));
+        browser.emulate(1360, 900, "light");
+        visit("users", "--storage-actions on");
+        token = a.sfo.must("dashboard set --storage-actions on")
+                .json()
+                .at("/body/storageToken")
+                .asText();
+
+        createsAUserAndAShare();
+        restoresADeletedFile();
+        managesTargetsAndJobsOnAPhone();
+        showsTheActiveAppliance();
+        showsTheLastKnownValuesAfterAPowerCut();
+
+        b.sfo.awaitDryRun("failover demo");
+        visit("overview", "with no known data loss");
+        browser.screenshot("outage-with-actions");
+        submit(".verdict [data-action=failover]", operator);
+        confirm("sfo failover demo", "power cut");
+        assertThat(smb(PASSWORD, "get letter -").out()).isEqualTo(HostFiles.LETTER);
+        assertThat(StockClients.of(cluster).lunIo("vm", 1, "read 20M 4k")).isTrue();
+        visit("charts", "Failover to b");
+        browser.screenshot("charts-failed-over");
+        changesAndRemovesWhatItCreated();
+
+        assertThat(HostFiles.filesContaining(cluster, "8c1f0")).allMatch(file -> file.startsWith("browser/"));
+        assertThat(browser.errors()).isEmpty();
+    }
+
+    private void createsAUserAndAShare() throws IOException {
+        submit("[data-action=user-add]", "anna" + TAB + PASSWORD + TAB + PASSWORD + TAB + token);
+        confirm("sfo user add demo anna", "");
+        visit("users", "anna");
+
+        visit("shares", "SMB");
+        submit("[data-action=share-create]", SHARE + TAB + TAB + TAB + ".sfo");
+        until("the error is beside its field", () -> browser.count("[name=path]:focus + .error") == 1);
+        browser.screenshot("form-error");
+        browser.press(Browser.CONTROL + "a");
+        browser.press("team" + ENTER);
+        confirm("--smb --volume=tank --path=team", "");
+        visit("shares", SHARE);
+        browser.click(".mounts summary");
+        browser.awaitText(
+                ".mounts",
+                "net use Z: '\\\\10.77.0.100\\Anna''s $team'",
+                "smb://10.77.0.100/",
+                ShellWord.of("//10.77.0.100/" + SHARE));
+        browser.screenshot("mount-lines");
+
+        Path letter = Files.writeString(cluster.folder().resolve("letter"), HostFiles.LETTER);
+        assertThat(smb(PASSWORD, "put " + letter + " letter").ok()).isTrue();
+    }
+
+    private void restoresADeletedFile() throws IOException {
+        a.sh("cd " + TANK + "/team; touch '" + MARKUP + "'; seq 150 | xargs touch; ln -s /etc out");
+        a.sh("cd " + TANK + "/data; ln -s ../.sfo records; ln -s .. root");
+        for (String link : List.of("team/out", "data/records", "data/root")) {
+            b.sfo.expect(4, "share create demo linked --smb --create-directories --path " + link);
+        }
+        visit("snapshots", "Take a snapshot");
+        submit("[data-action=snapshot-create]", "monday");
+        confirm("sfo snapshot create demo/tank monday", "");
+        assertThat(smb(PASSWORD, "del letter; get letter -").ok()).isFalse();
+
+        press("[aria-label='Browse: snapshot monday']");
+        press("[aria-label='Open team']");
+        browser.awaitText(".browser .range", "100 of 153");
+        press(".pager button:last-child");
+        browser.awaitText(".browser", "53 of 153", MARKUP);
+        assertThat(browser.count("main img, [aria-label='Open out']")).isZero();
+        browser.click("[name=start]");
+        browser.press("97" + ENTER);
+        browser.awaitText(".browser .range", "6 of 153");
+        photograph("browse");
+        submit("[aria-label='Restore: team/letter']", "");
+        confirm("sfo snapshot restore demo/tank monday --path=team/letter", "");
+        assertThat(smb(PASSWORD, "get letter -").out()).isEqualTo(HostFiles.LETTER);
+    }
+
+    private void managesTargetsAndJobsOnAPhone() throws IOException {
+        browser.emulate(360, 740, "light");
+        visit("targets", "Create a target");
+        submit("[data-action=target-create]", "vm" + TAB + TAB + "16M");
+        confirm("sfo target create demo vm", "");
+        submit("[data-action=target-grow]", TAB + "32M");
+        confirm("sfo target grow demo vm --lun=1 --size=32M", "");
+
+        visit("services", "Schedule snapshots");
+        press("[data-action=auto-create]");
+        browser.screenshot("form-phone");
+        browser.press("nightly" + ENTER);
+        confirm("--at=@daily --keep=14 --snap", "");
+        for (String verb : List.of("run", "disable", "enable")) {
+            press("[data-action=auto-" + verb + "]");
+            confirm("sfo auto " + verb + " demo nightly", "");
+        }
+        browser.emulate(1360, 900, "light");
+    }
+
+    private void showsTheActiveAppliance() throws IOException {
+        cluster.startWriter("writes").awaitWrite();
+        visit("clients", "NFS", "10.77.0.50");
+        b.sfo.awaitDryRun("move demo --to b");
+        assertThat(b.sfo.must("move demo --to b --dry-run").text()).contains("1 client");
+        visit("charts", "Written: ", "Average: ", "Used: ");
+        assertThat(browser.count("a.member[href='https://" + a.address() + ":7802/#charts']"))
+                .isOne();
+        showsUsageJobsSnapshotsAndHistory();
+        for (String page : PAGES) {
+            visit(page);
+            photograph("healthy-" + page);
+        }
+    }
+
+    private void showsUsageJobsSnapshotsAndHistory() throws IOException {
+        visit("volumes", "MiB used");
+        visit("services", "nightly", "ago on a");
+        visit("snapshots", "monday", "Service nightly");
+        visit("history", "Dashboard user add", "a · ");
+    }
+
+    /** The page is opened only after the power cut, so the values come from the agent. */
+    private void showsTheLastKnownValuesAfterAPowerCut() throws IOException {
+        cluster.awaitReady(a);
+        browser.open("about:blank");
+        a.cutPower();
+        visit("volumes", "a is not responding", "s ago");
+        showsUsageJobsSnapshotsAndHistory();
+        for (String page : PAGES) {
+            visit(page);
+            assertThat(browser.count(".creation button, .row-actions button")).isZero();
+            browser.screenshot("outage-" + page);
+        }
+    }
+
+    private void changesAndRemovesWhatItCreated() throws IOException {
+        visit("users", "anna");
+        submit("[data-action=user-passwd]", "new 8c1f0" + TAB + "new 8c1f0" + TAB + token);
+        confirm("sfo user passwd demo anna", "");
+        assertThat(smb(PASSWORD, "ls").ok()).isFalse();
+
+        visit("shares", SHARE);
+        submit("[data-action=share-set]", "\uE015" + TAB + TAB + "10.77.0.0/24");
+        confirm("--read-only --no-guest --client=10.77.0.0/24", "");
+        assertThat(smb("new 8c1f0", "del letter; get letter -").out()).isEqualTo(HostFiles.LETTER);
+        press("[data-action=share-destroy]");
+        confirm("sfo share destroy demo", "");
+
+        visit("users", "anna");
+        press("[data-action=user-remove]");
+        confirm("sfo user remove demo anna", "");
+        visit("snapshots", "monday");
+        press("[aria-label='Destroy: snapshot monday']");
+        confirm("sfo snapshot destroy demo/tank monday", "");
+        until("the snapshot has left the page", () -> !browser.text(".page").contains("monday"));
+        assertThat(b.sfo.status().group().path("definition").findValuesAsText("name"))
+                .doesNotContain("anna", SHARE);
+    }
+
+    private Exec.Output smb(String password, String commands) {
+        return StockClients.of(cluster).smb(SHARE, commands, "-E", "-U", "anna%" + password);
+    }
+
+    private void visit(String page, String... texts) throws IOException {
+        browser.open(URL + page);
+        until(
+                "the page has loaded",
+                () -> browser.count("nav a[href='#" + page + "'][aria-current]") == 1
+                        && !browser.text(".page").contains("Loading…"));
+        browser.awaitText(".page", texts);
+    }
+
+    private void press(String button) throws IOException {
+        until("the page offers " + button, () -> browser.count(button) > 0);
+        browser.evaluate("document.querySelector(arguments[0]).focus()", button);
+        browser.press(ENTER);
+    }
+
+    private void submit(String button, String keys) throws IOException {
+        press(button);
+        browser.press(keys + ENTER);
+    }
+
+    private void confirm(String command, String reason) throws IOException {
+        browser.awaitText(".dialog", command, "Confirm");
+        browser.screenshot("plan-" + browser.text(".dialog h2").replaceAll("\\W+", "-"));
+        browser.press(reason + ENTER);
+        until("the action has ended", () -> browser.count(".dialog .result:not(.busy), .dialog [role=alert]") > 0);
+        assertThat(browser.count(".dialog .result.ok"))
+                .as(browser.text(".dialog"))
+                .isOne();
+        browser.press(ENTER);
+    }
+
+    private void photograph(String name) throws IOException {
+        browser.screenshot(name);
+        browser.emulate(360, 900, "light");
+        until(
+                name + " needs no horizontal scrolling",
+                () -> browser.evaluate("document.documentElement.scrollWidth").asInt() == 360);
+        browser.screenshot(name + "-phone");
+        browser.emulate(1360, 900, "light");
+    }
+}
