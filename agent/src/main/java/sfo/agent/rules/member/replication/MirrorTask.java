@@ -22,20 +22,10 @@ public sealed interface MirrorTask {
     }
 
     /** Marks the primary as serving, with or without the write hold (ADR 0009). */
-    record Serve(Volume volume, boolean holdsWrites) implements MirrorTask {
-        @Override
-        public String name() {
-            return holdsWrites ? "serve and hold" : "serve";
-        }
-    }
+    record Serve(Volume volume, boolean holdsWrites) implements MirrorTask {}
 
     /** Sets whether the volume's next link holds writes until they are released (ADR 0011). */
-    record Arm(Volume volume, boolean holds) implements MirrorTask {
-        @Override
-        public String name() {
-            return holds ? "arm" : "disarm";
-        }
-    }
+    record Arm(Volume volume, boolean holds) implements MirrorTask {}
 
     /** Lets held writes complete, if the primary still has this link. */
     record Release(Volume volume, String link, boolean discardable) implements MirrorTask {}

@@ -15,7 +15,6 @@ import sfo.agent.rules.progress.CopyFacts;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.protocol.model.BranchPoint;
 import sfo.protocol.model.Claim;
-import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Hold;
 import sfo.protocol.model.MirrorState.Role;
@@ -153,20 +152,28 @@ public final class ReplicationMachine {
         if (!isActive() || newClaim) {
             lossAccepted = false; // --accept-loss applies to one undo only.
         }
+        settings().forEach(this::run);
+        read();
+    }
+
+    /** The tasks that apply the assignment. Those of one kind run one at a time, so that none overtakes a later one. */
+    private List<MirrorTask> settings() {
+        List<MirrorTask> tasks = new ArrayList<>();
         // Enable the write hold on a standby too, so that it applies as soon as the standby receives the group.
-        next.filter(known -> !known.replicas().isNone())
+        assignment
+                .filter(known -> !known.replicas().isNone())
                 .ifPresent(known -> known.group()
                         .mirroredVolumes()
-                        .forEach(volume ->
-                                run(new MirrorTask.Arm(volume, known.replicas().enforced()))));
-        if (isActive()) {
-            GroupDefinition definition = next.orElseThrow().group();
-            definition
-                    .volumes()
-                    .forEach(volume -> run(new MirrorTask.Serve(
-                            volume, definition.autoFailover().isPresent())));
-        }
-        read();
+                        .forEach(volume -> tasks.add(
+                                new MirrorTask.Arm(volume, known.replicas().enforced()))));
+        assignment
+                .filter(Assignment::active)
+                .map(Assignment::group)
+                .ifPresent(definition -> definition
+                        .volumes()
+                        .forEach(volume -> tasks.add(new MirrorTask.Serve(
+                                volume, definition.autoFailover().isPresent()))));
+        return tasks;
     }
 
     // --- Runs on the primary
@@ -349,6 +356,9 @@ public final class ReplicationMachine {
 
     private void onTaskEnded(MirrorTask task, String error) {
         running.remove(key(task));
+        settings().stream()
+                .filter(wanted -> key(wanted).equals(key(task)) && !wanted.equals(task))
+                .forEach(this::run);
         if (task instanceof MirrorTask.Open open) {
             refuse(open.request(), error);
         } else if (task instanceof MirrorTask.Begin begin) {

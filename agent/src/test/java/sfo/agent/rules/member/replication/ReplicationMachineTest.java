@@ -273,4 +273,21 @@ class ReplicationMachineTest {
         assertThat(a.on(new MirrorInput.TaskEnded(connect, "refused")).sent())
                 .containsExactly(new MirrorMessage.WentSolo("a", "files", TANK, CLAIM, "link"));
     }
+
+    @Test
+    void theLastSettingOfTheWriteHoldIsAppliedLast() {
+        Agent b = new Agent("b", Role.SECONDARY, Sync.REPLICATING);
+        MirrorTask off = new MirrorTask.Arm(TANK, false);
+        MirrorTask on = new MirrorTask.Arm(TANK, true);
+
+        assertThat(b.on(voteEnforced(1, false)).tasks()).containsExactly(off);
+        assertThat(b.on(voteEnforced(2, true)).tasks()).isEmpty();
+        assertThat(b.on(new MirrorInput.TaskEnded(off, "")).tasks()).containsExactly(on);
+        assertThat(b.on(new MirrorInput.TaskEnded(on, "")).tasks()).isEmpty();
+    }
+
+    private static MirrorInput voteEnforced(int sequence, boolean enforced) {
+        return new MirrorInput.Assigned(Optional.of(new Assignment(
+                GROUP, CLAIM, false, Set.of(), new ReplicaRecord(CLAIM, sequence, "", enforced), false)));
+    }
 }
