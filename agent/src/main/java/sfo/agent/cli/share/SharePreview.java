@@ -36,7 +36,8 @@ final class SharePreview {
                 .filter(former -> former.id() == share.id())
                 .findFirst()
                 .map(former -> "Change " + subject + ".\nBefore: " + access(former) + "\nAfter: " + access(share))
-                .orElse("Create " + subject + " on the directory " + share.directory() + " of volume " + share.volume()
+                .orElse("Create " + subject + " on the directory "
+                        + (share.path().isEmpty() ? share.directory() : share.path()) + " of volume " + share.volume()
                         + ".\nAccess: " + access(share));
         return DryRun.of(command, before.name(), change, plan).besides(ExposureRules.involving(after, changed));
     }
