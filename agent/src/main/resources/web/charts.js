@@ -70,8 +70,7 @@ function moves(points, failovers) {
  * @param {Mark[]} marks the newest first
  */
 function chartCard({ title, lines, format, least, none }, points, marks) {
-  const valuesOf = (/** @type {Line} */ line) => points.flatMap(point => line(point) ?? []);
-  const values = Object.values(lines).flatMap(valuesOf);
+  const values = Object.values(lines).flatMap(line => points.flatMap(point => line(point) ?? []));
   if (values.length === 0) return card(title, null, empty(none));
   const period = PERIODS[chosen.period];
   const right = innerWidth < 700 ? 310 : 510;
@@ -87,7 +86,10 @@ function chartCard({ title, lines, format, least, none }, points, marks) {
   const labels = marks.map(({ kind, appliance }) => `${kind} to ${appliance}`);
   const description = [`${title}: at most ${format(Math.max(...values))}`, ...marks.map((mark, index) => `${labels[index]} ${span(mark.age)} ago`)].join('. ');
   return card(title,
-    h('div.legend', {}, Object.entries(lines).map(([name, line], index) => h(`span.series-${index}`, {}, `${name}: ${format(valuesOf(line).at(-1) ?? 0)}`))),
+    h('div.legend', {}, Object.entries(lines).map(([name, line], index) => {
+      const newest = line(points[points.length - 1]);
+      return h(`span.series-${index}`, {}, name, newest !== undefined && `: ${format(newest)}`);
+    })),
     h('svg.chart', { viewBox: `0 0 ${right + 8} ${BOTTOM + 24}`, role: 'img', 'aria-label': description },
       [0, top / 2, top].map(value => [h('path.grid', { d: `M${LEFT} ${y(value)}H${right}` }), h('text', { x: LEFT - 6, y: y(value) + 4 }, format(value))]),
       [period, period / 2, 0].map(age => h('text', { class: age > 0 && 'centred', x: x(age), y: BOTTOM + 18 }, age > 0 ? `${span(age)} ago` : 'now')),
