@@ -88,7 +88,7 @@ public final class Chart {
         return points;
     }
 
-    /** Empty if the counters may belong to different devices, or have begun anew. */
+    /** Empty if the counters may belong to different devices, or have been reset. */
     private static Optional<Rates> rates(Sample before, Sample after) {
         if (before.reading().counters().isEmpty()
                 || after.reading().counters().isEmpty()

@@ -1,7 +1,7 @@
 package sfo.protocol.control;
 
 /**
- * The kernel's counters of a volume's block device. They begin anew when the device is created.
+ * The kernel's counters of a volume's block device. They restart at zero when the device is created.
  *
  * @param requests reads and writes
  * @param requestMillis the sum of their durations
