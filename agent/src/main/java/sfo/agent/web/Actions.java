@@ -93,8 +93,8 @@ public final class Actions {
         if (needed.isEmpty()) {
             return Response.text(
                     403,
-                    "These actions are off. To turn them on, run: sfo dashboard set "
-                            + (storage ? "--storage-actions on" : "--actions on"));
+                    "These actions are off. To turn them on, run: "
+                            + (storage ? "sfo dashboard set --storage-actions on" : "sfo dashboard set --actions on"));
         }
         Logins.Verdict verdict = logins.check(client, token, List.of(needed));
         if (verdict != Logins.Verdict.ACCEPTED) {

@@ -61,7 +61,7 @@ enum Field {
 
     private static List<String> repeated(String option, String list) {
         if (list.contains("(")) {
-            throw new Invalid(option, list, "no options in parentheses; set those with sfo in a terminal");
+            throw new Invalid(option, list, "no options in parentheses; those need a terminal");
         }
         return Stream.of(list.split("[\\s,]+"))
                 .filter(each -> !each.isEmpty())

@@ -804,6 +804,7 @@ class CommandRunnerTest {
             Map.entry("snapshot list", "g1"),
             Map.entry("snapshot abandon", "tank"),
             Map.entry("snapshot create", "g1/tank monday"),
+            Map.entry("snapshot browse", "g1/tank monday"),
             Map.entry("snapshot mount", "g1/tank monday"),
             Map.entry("snapshot unmount", "g1/tank monday"),
             Map.entry("snapshot restore", "g1/tank monday"),

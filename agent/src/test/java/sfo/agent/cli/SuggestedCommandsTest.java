@@ -35,7 +35,7 @@ class SuggestedCommandsTest {
 
     /** A command ends at punctuation, or at a word that continues the sentence. */
     private static final Pattern COMMAND = Pattern.compile(
-            "(?<![\\w/.-])sfo (?!(?:is|as|what) )([a-z].*?)(?=[;,:.]\\s|[;,:.]?$|[)`\"\n]| {2}| \\(|(?<!--auto-failover|--actions|--remote) (?:on|or|and|says|shows|names|lists|acknowledges|in|is|does|has|there|first|to|for|if|when)\\b)");
+            "(?<![\\w/.-])sfo (?!(?:is|as|what) )([a-z].*?)(?=[;,:.]\\s|[;,:.]?$|[)`\"\n]| {2}| \\(|(?<!--auto-failover|--actions|--storage-actions|--remote) (?:on|or|and|says|shows|names|lists|acknowledges|in|is|does|has|there|first|to|for|if|when)\\b)");
 
     @Test
     void everySuggestedCommandParses() throws IOException {
