@@ -204,7 +204,7 @@ public final class ReplicaVote {
      */
     private boolean shouldEnforce() {
         boolean able = VoteRules.against(context.definition()).isEmpty()
-                && replicas.replicated().allMatch(mirror -> mirror.hold().isPresent())
+                && replicas.replicated().allMatch(this::canHold)
                 && context.otherVoters().stream()
                         .flatMap(voter -> liveness.heartbeat(voter).stream())
                         .allMatch(beat -> beat.replicas().isPresent());
@@ -213,6 +213,11 @@ public final class ReplicaVote {
                 ? GroupRules.isMajority(context.definition(), heard)
                 : heard.containsAll(context.otherVoters());
         return able && (record().enforced() || starts);
+    }
+
+    /** A mirror that could not be inspected reports no hold, which is no reason to end the vote. */
+    private boolean canHold(MirrorState mirror) {
+        return mirror.hold().isPresent() || (mirror.sync() == Sync.FAILED && record().enforced());
     }
 
     private boolean isProtected(MirrorState primary) {

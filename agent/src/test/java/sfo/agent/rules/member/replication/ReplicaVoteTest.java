@@ -88,6 +88,17 @@ class ReplicaVoteTest {
     }
 
     @Test
+    void aFailedInspectionDoesNotEndTheVote() {
+        replicate("first");
+        a.on(new Input.Mirrors(List.of(new MirrorState(
+                "files", GROUP.volumes().get(0).name(), Role.PRIMARY, A1, Sync.FAILED, Optional.of(NOON), 0, "", ""))));
+        exchange();
+        assertThat(w.state.replicas()).isEqualTo(new ReplicaRecord(A1, 3, "", true));
+        replicate("first");
+        assertThat(w.state.replicas()).isEqualTo(new ReplicaRecord(A1, 4, "b", true));
+    }
+
+    @Test
     void releasesWritesOnlyAfterAMajorityHasStoredTheRecord() {
         replicate("first");
         loseLink();
