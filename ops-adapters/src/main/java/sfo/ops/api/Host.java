@@ -190,6 +190,11 @@ public interface Host {
         MissingDirectories.create(shares, volume -> mountPoint(group.name(), volume));
     }
 
+    /** Lets the users of a share that was read-only write to its directory, if that has never been used. */
+    default void openShareDirectory(String group, Share share) throws HostException {
+        MissingDirectories.open(share, mountPoint(group, share.volume()));
+    }
+
     /**
      * The Unix accounts and SMB passwords of groups' users. Empty if this host manages no accounts, as is the case for
      * an embedded host.

@@ -6,18 +6,22 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipalLookupService;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import sfo.protocol.model.Share;
 
 /** Creates the directories of new shares, so that the clients of a writable share can write to them. */
 final class MissingDirectories {
     private static final Pattern ONE_NAME = Pattern.compile("[A-Za-z_][\\w.-]*");
+    private static final Set<PosixFilePermission> READ_ONLY = PosixFilePermissions.fromString("rwxr-xr-x");
     private static final int EVERYONE = 0777;
     private static final int GROUP_INHERITED = 02775;
 
@@ -37,7 +41,7 @@ final class MissingDirectories {
                 try {
                     if (!Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
                         Files.createDirectory(directory);
-                        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+                        Files.setPosixFilePermissions(directory, READ_ONLY);
                     }
                 } catch (FileAlreadyExistsException e) {
                     throw new HostException(
@@ -48,13 +52,39 @@ final class MissingDirectories {
                     throw new HostException("share " + share.name() + ": cannot create " + directory + ": " + e, e);
                 }
             }
-            try {
-                if (share.takesWrites()) {
-                    makeWritable(share, directory);
-                }
-            } catch (IOException e) {
-                throw new HostException("share " + share.name() + ": cannot make " + directory + " writable: " + e, e);
+            open(share, mountPoints.apply(share.volume()));
+        }
+    }
+
+    /**
+     * Opens a writable share's directory to its users, but only if it is still as {@link #create} makes it for a read-only
+     * share. Anything else is the administrator's choice.
+     */
+    static void open(Share share, Path mountPoint) throws HostException {
+        if (!share.takesWrites() || !Files.isDirectory(mountPoint.resolve(share.directory()))) {
+            return;
+        }
+        try {
+            Path directory = mountPoint.toRealPath().resolve(share.directory()).normalize();
+            if (isUntouched(directory)) {
+                makeWritable(share, directory);
             }
+        } catch (IOException e) {
+            throw new HostException(
+                    "share " + share.name() + ": cannot make " + mountPoint.resolve(share.directory()) + " writable: "
+                            + e,
+                    e);
+        }
+    }
+
+    private static boolean isUntouched(Path directory) throws IOException {
+        if (!directory.toRealPath().equals(directory)) {
+            return false;
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.findAny().isEmpty()
+                    && Files.getPosixFilePermissions(directory).equals(READ_ONLY)
+                    && Files.getOwner(directory).equals(Files.getOwner(Path.of("/proc/self")));
         }
     }
 

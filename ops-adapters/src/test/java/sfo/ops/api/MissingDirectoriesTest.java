@@ -51,4 +51,21 @@ class MissingDirectoriesTest {
 
         assertThat(create("docs", false, Map.of())).isEqualTo("755");
     }
+
+    @Test
+    void onlyAnUnusedDirectoryIsOpenedWhenItsShareBecomesWritable() throws Exception {
+        for (String path : List.of("unused", "filled", "restricted", "elsewhere/linked")) {
+            create(path, true, Map.of());
+        }
+        Files.createFile(volume.resolve("filled/file"));
+        Files.setAttribute(volume.resolve("restricted"), "unix:mode", 0750);
+        Files.createSymbolicLink(volume.resolve("link"), Path.of("elsewhere"));
+        for (String path : List.of("unused", "filled", "restricted", "link/linked", "missing")) {
+            MissingDirectories.open(
+                    new Share("s", Share.Protocol.SMB, "tank", path, false, false, List.of(), 1, Map.of()), volume);
+        }
+        assertThat(List.of(mode("unused"), mode("filled"), mode("restricted"), mode("link/linked")))
+                .containsExactly("777", "755", "750", "755");
+        assertThat(volume.resolve("missing")).doesNotExist();
+    }
 }

@@ -112,8 +112,8 @@ public final class LocalShares implements ShareOperations {
             List<Share> changed = after.shares().stream()
                     .filter(share -> !unchanged.contains(share))
                     .toList();
-            boolean mounted = directories != Directories.IGNORED
-                    && access.notNow(group, known).isEmpty();
+            boolean active = access.notNow(group, known).isEmpty();
+            boolean mounted = directories != Directories.IGNORED && active;
             return access.prerequisites.guard(
                     before,
                     after,
@@ -123,6 +123,9 @@ public final class LocalShares implements ShareOperations {
                                     part.host().createShareDirectories(after, changed);
                                 }
                                 part.host().prepareShares(after, changed, mounted);
+                                if (active) {
+                                    openDirectories(before, changed);
+                                }
                                 GroupDefinition altered = after.withShares(changed);
                                 return part.host().userAccounts().isEmpty()
                                         ? List.<Reason>of()
@@ -146,6 +149,16 @@ public final class LocalShares implements ShareOperations {
                                             .besides(ClientRules.overriddenDurability(after))
                                     : answer));
         });
+    }
+
+    private void openDirectories(GroupDefinition before, List<Share> changed) throws HostException {
+        for (Share share : changed) {
+            if (before.shares().stream()
+                    .anyMatch(old ->
+                            old.id() == share.id() && old.protocol() == share.protocol() && !old.takesWrites())) {
+                part.host().openShareDirectory(before.name(), share);
+            }
+        }
     }
 
     @Override
