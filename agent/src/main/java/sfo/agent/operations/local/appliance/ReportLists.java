@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.slf4j.LoggerFactory;
 import sfo.agent.operations.FailoverOperations;
 import sfo.agent.operations.SnapshotOperations;
 import sfo.agent.rules.group.GroupViews;
@@ -62,6 +63,12 @@ public final class ReportLists {
                     if (listing.isDone()) {
                         running.remove(caller, listing);
                     }
+                })
+                .exceptionally(error -> {
+                    // The caller keeps its earlier lists, and asks again.
+                    LoggerFactory.getLogger(ReportLists.class)
+                            .warn("Cannot list the history and the snapshots for {}: {}", caller, error.toString());
+                    return Optional.empty();
                 });
     }
 
