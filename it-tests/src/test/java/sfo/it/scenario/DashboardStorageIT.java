@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.client.KernelClient;
 import sfo.it.cluster.client.StockClients;
 import sfo.it.harness.Browser;
 import sfo.ops.exec.Exec;
@@ -53,6 +54,7 @@ class DashboardStorageIT extends Scenario {
         a.addSettings("sfo.http { listen = \"" + a.address() + ":7802\", token-file = \"" + secret
                 + "\", certificate = ${sfo.tls.certificate}, key = ${sfo.tls.key} }");
         b.addSettings("sfo.http.listen = \"127.0.0.1:7802\"");
+        b.addSettings("sfo.resync-limit = 1M");
         cluster.serve();
         String operator = a.sfo.must("dashboard set --actions on")
                 .json()
@@ -82,6 +84,7 @@ class DashboardStorageIT extends Scenario {
         visit("charts", "Failover to b");
         browser.screenshot("charts-failed-over");
         changesAndRemovesWhatItCreated();
+        chartsAResync();
 
         assertThat(HostFiles.filesContaining(cluster, "8c1f0")).allMatch(file -> file.startsWith("browser/"));
         assertThat(browser.errors()).isEmpty();
@@ -110,6 +113,33 @@ class DashboardStorageIT extends Scenario {
 
         Path letter = Files.writeString(cluster.folder().resolve("letter"), HostFiles.LETTER);
         assertThat(smb(PASSWORD, "put " + letter + " letter").ok()).isTrue();
+        mountsEveryShareWithItsLine();
+
+        b.sfo.must("share create demo later --smb --guest --read-only --create-directories --path later");
+        b.sfo.must("share set demo later --smb --read-write");
+        assertThat(StockClients.of(cluster)
+                        .smb("later", "put " + letter + " letter")
+                        .ok())
+                .isTrue();
+        b.sfo.must("share destroy demo later --smb");
+        until("the share has left the page", () -> browser.count(".mounts") == 3);
+    }
+
+    private void mountsEveryShareWithItsLine() throws IOException {
+        List<String> lines = browser.evaluate(
+                        "[...document.querySelectorAll('.mounts code')].map(line => line.textContent).join('\\n')")
+                .asText()
+                .lines()
+                .filter(line -> line.startsWith("mount -t"))
+                .toList();
+        assertThat(lines).hasSize(3);
+        KernelClient client = KernelClient.boot(cluster, 1);
+        for (String line : lines) {
+            String login = line.contains("USER") ? "PASSWD='" + PASSWORD + "' " : "";
+            client.sh(
+                    login + line.replace("USER", "anna") + "; echo hello >/mnt/mounted; rm /mnt/mounted; umount /mnt");
+        }
+        client.cutPower();
     }
 
     private void restoresADeletedFile() throws IOException {
@@ -216,6 +246,13 @@ class DashboardStorageIT extends Scenario {
         until("the snapshot has left the page", () -> !browser.text(".page").contains("monday"));
         assertThat(b.sfo.status().group().path("definition").findValuesAsText("name"))
                 .doesNotContain("anna", SHARE);
+    }
+
+    private void chartsAResync() throws IOException {
+        b.sh("dd if=/dev/urandom of=" + TANK + "/large bs=1M count=48 conv=fsync");
+        a.start();
+        visit("charts", "Done: ");
+        browser.screenshot("charts-resync");
     }
 
     private Exec.Output smb(String password, String commands) {
