@@ -40,7 +40,7 @@ public final class ProcFs {
     }
 
     /** False for a kernel thread, a zombie, and a process that this one may not inspect. */
-    static boolean runsProgram(Path process) {
+    public static boolean runsProgram(Path process) {
         Path link = process.resolve("exe");
         return !target(link).equals(link);
     }

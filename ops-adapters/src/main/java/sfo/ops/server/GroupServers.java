@@ -11,6 +11,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -296,20 +297,27 @@ public final class GroupServers {
         return found;
     }
 
-    /** The server's process IDs, by program name. */
+    /** The server's process IDs, by program name. The oldest process stands for its name, because workers come and go. */
     public Map<String, Long> programs(Server server) throws HostException {
         Map<String, Long> programs = new HashMap<>();
         for (ProcessHandle process : processes(server)) {
             try {
-                programs.put(
+                programs.merge(
                         Files.readString(Path.of("/proc/" + process.pid() + "/comm"))
                                 .strip(),
-                        process.pid());
+                        process.pid(),
+                        (one, other) -> startOf(other).isBefore(startOf(one)) ? other : one);
             } catch (IOException ended) {
                 // The process has exited.
             }
         }
         return programs;
+    }
+
+    private static Instant startOf(long pid) {
+        return ProcessHandle.of(pid)
+                .flatMap(process -> process.info().startInstant())
+                .orElse(Instant.MAX);
     }
 
     private static List<ProcessHandle> found(Server server) throws HostException {

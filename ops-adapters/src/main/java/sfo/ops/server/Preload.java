@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Bundled;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.exec.ReplacedCode;
 import sfo.ops.server.GroupServers.Server;
 
@@ -125,7 +126,7 @@ public enum Preload {
                     return true;
                 }
             } catch (HostException e) {
-                if (process.isAlive()) {
+                if (ProcFs.runsProgram(Path.of("/proc/" + process.pid()))) {
                     throw e;
                 }
             }

@@ -77,6 +77,15 @@ class GroupServersTest extends Sandbox {
         private final Server server = servers.server(host.group, "smb");
 
         @Test
+        void aProgramsNameStandsForItsOldestProcess() throws Exception {
+            servers.start(server, List.of("perl", "-e", "fork or fork or exec 'sleep', 600; sleep"), List.of(), call());
+            servers.await(server, () -> "fork", () -> servers.programs(server).containsKey("sleep"), call());
+            ProcessHandle main =
+                    ProcessHandle.of(servers.programs(server).get("perl")).orElseThrow();
+            assertThat(main.descendants()).hasSize(2);
+        }
+
+        @Test
         void waitsPastTheDeadlineOnlyForAServerThatIsWorking() throws Exception {
             AtomicInteger waits = new AtomicInteger();
             GroupServers.Wait secondTime = call -> servers.await(server, () -> "start", () -> waits.get() > 0, call);

@@ -20,6 +20,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Poll;
+import sfo.ops.exec.ProcFs;
 import sfo.ops.exec.ToolOutput;
 import sfo.ops.exec.Tools;
 import sfo.ops.server.FlushRules;
@@ -256,7 +257,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         String mark = ServerLogs.mark(log);
         RunFiles.write(server.file(CONF), config);
         for (ProcessHandle process : servers.processes(server)) {
-            if (RunFiles.read(Path.of("/proc/" + process.pid() + "/comm")).startsWith("ganesha")) {
+            if (ProcFs.name(Path.of("/proc/" + process.pid())).startsWith("ganesha")) {
                 exec.tell(call, "kill", "-HUP", Long.toString(process.pid()));
             }
         }
