@@ -121,7 +121,7 @@ class DashboardStorageIT extends Scenario {
                         .smb("later", "put " + letter + " letter")
                         .ok())
                 .isTrue();
-        b.sfo.must("share destroy demo later --smb");
+        b.sfo.must("share destroy demo later --smb -y");
         until("the share has left the page", () -> browser.count(".mounts") == 3);
     }
 

@@ -93,9 +93,9 @@ class ReplicaVoteTest {
         a.on(new Input.Mirrors(List.of(new MirrorState(
                 "files", GROUP.volumes().get(0).name(), Role.PRIMARY, A1, Sync.FAILED, Optional.of(NOON), 0, "", ""))));
         exchange();
-        assertThat(w.state.replicas()).isEqualTo(new ReplicaRecord(A1, 3, "", true));
+        assertThat(w.state.replicas()).isEqualTo(new ReplicaRecord(A1, 2, "", true));
         replicate("first");
-        assertThat(w.state.replicas()).isEqualTo(new ReplicaRecord(A1, 4, "b", true));
+        assertThat(w.state.replicas()).isEqualTo(new ReplicaRecord(A1, 3, "b", true));
     }
 
     @Test
