@@ -348,6 +348,7 @@ final class Group {
                 && writable <= 1
                 && participants().noneMatch(Participant::overridesLease)
                 && participants().filter(Participant::isVoter).allMatch(Participant::agrees)
+                && restores.hasRelearned()
                 && participants()
                         .filter(Participant::isOpen)
                         .allMatch(participant ->

@@ -54,6 +54,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.OtherCopies;
+import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.model.Target;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
@@ -202,6 +203,10 @@ final class Participant {
 
     boolean isMounted() {
         return host.isMounted();
+    }
+
+    ReplicaRecord replicaRecord() {
+        return state.replicas();
     }
 
     Claim claim() {

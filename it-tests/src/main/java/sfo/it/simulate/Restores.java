@@ -12,6 +12,7 @@ import java.util.TreeSet;
 import sfo.agent.rules.progress.StoredProgress;
 import sfo.protocol.model.Claim;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ReplicaRecord;
 
 /** Backs appliances up and restores them, and checks that an older copy never overwrites a newer one (I4). */
 final class Restores {
@@ -41,6 +42,7 @@ final class Restores {
     private int newest;
     private int newestMirrored;
     private boolean restored;
+    private boolean forgotten;
 
     Restores(Group group) {
         this.group = group;
@@ -117,6 +119,7 @@ final class Restores {
         participant.copy.powerCut();
         group.forgetWritesWithoutCopy();
         if (!isKnownToEveryOtherVoter(participant)) {
+            forgotten = true;
             group.excuseMistake("a voter has missed what " + participant.name + " has forgotten");
         }
     }
@@ -133,6 +136,19 @@ final class Restores {
                 .allMatch(voter -> voter.claim().equals(newestClaim())
                         && (voter.progress.remembered() + RECOGNISED / 2 > newest
                                 || (voters.size() == 2 && Progress.index(voter.copy) >= newest)));
+    }
+
+    /** Whether a majority has the newest replica record again, after a restore had left it with a minority (ADR 0016). */
+    boolean hasRelearned() {
+        List<ReplicaRecord> records = group.participants()
+                .filter(Participant::isVoter)
+                .map(Participant::replicaRecord)
+                .toList();
+        long current = records.stream()
+                .filter(record -> records.stream().noneMatch(other -> other.isNewerThan(record)))
+                .count();
+        forgotten &= 2 * current <= records.size();
+        return !forgotten;
     }
 
     private Claim newestClaim() {
