@@ -391,7 +391,8 @@ abstract class RestoreContract extends Sandbox {
                 new SnapshotName("later", SnapshotView.MANUAL, Instant.now().plusSeconds(5)).id();
         host.create("g", "tank", snapshot);
         initiators = List.of("iqn.2027-01.example:host");
-        onVolume("echo new >other/file");
+        // The size must differ: zfs-fuse stores whole seconds, and this snapshot's name claims that they have passed.
+        onVolume("echo newer >other/file");
         killAt("stop", request(snapshot, "/", "/", false));
         assertThat(offline()).containsExactly("nfs:n", "smb:s");
         until(() -> !onVolume("printf later 1<>luns/vm; sync luns/vm; stat -c %z luns/vm")
