@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -80,8 +81,9 @@ class GroupServersTest extends Sandbox {
         void aProgramsNameStandsForItsOldestProcess() throws Exception {
             servers.start(server, List.of("perl", "-e", "fork or fork or exec 'sleep', 600; sleep"), List.of(), call());
             servers.await(server, () -> "fork", () -> servers.programs(server).containsKey("sleep"), call());
-            ProcessHandle main =
-                    ProcessHandle.of(servers.programs(server).get("perl")).orElseThrow();
+            ProcessHandle main = ProcessHandle.of(
+                            Objects.requireNonNull(servers.programs(server).get("perl")))
+                    .orElseThrow();
             assertThat(main.descendants()).hasSize(2);
         }
 
