@@ -206,7 +206,7 @@ final class Participant {
     }
 
     ReplicaRecord replicaRecord() {
-        return state.replicas();
+        return stored.replicas();
     }
 
     Claim claim() {

@@ -134,6 +134,7 @@ final class Restores {
                 .map(group::on)
                 .filter(voter -> voter != restored)
                 .allMatch(voter -> voter.claim().equals(newestClaim())
+                        && (voters.size() == 2 || !hasMissedOutdating(voter))
                         && (voter.progress.remembered() + RECOGNISED / 2 > newest
                                 || (voters.size() == 2 && Progress.index(voter.copy) >= newest)));
     }
@@ -149,6 +150,15 @@ final class Restores {
                 .count();
         forgotten &= 2 * current <= records.size();
         return !forgotten;
+    }
+
+    /** Whether the voter still names a standby as current, while the active appliance may write without it. */
+    private boolean hasMissedOutdating(Participant voter) {
+        return !voter.replicaRecord().isOutdated()
+                && group.participants()
+                        .map(Participant::journal)
+                        .anyMatch(other -> other.state().mayWriteAlone()
+                                && other.state().replicas().isNewerThan(voter.replicaRecord()));
     }
 
     private Claim newestClaim() {
