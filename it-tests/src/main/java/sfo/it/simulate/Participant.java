@@ -753,11 +753,13 @@ final class Participant {
     private void send(String to, GroupMessage sent) {
         group.votes.onSent(sent);
         Participant other = group.on(to);
-        GroupMessage message = sent instanceof Beat beat && world.isBeforeUpgrade()
-                ? VoteDefects.copy(beat, beat.mirrors(), Optional.empty())
-                : sent instanceof Beat newer && other.node.older
-                        ? VoteDefects.copy(newer, newer.mirrors(), newer.replicas())
-                        : sent;
+        GroupMessage message = sent instanceof Beat beat && (world.isBeforeUpgrade() || other.node.older)
+                ? VoteDefects.copy(
+                        beat,
+                        beat.mirrors(),
+                        beat.replicas().filter(any -> !world.isBeforeUpgrade()),
+                        beat.progress().filter(any -> !other.node.older))
+                : sent;
         world.deliver(node, other.node, () -> other.take(new Input.Received(message)));
     }
 

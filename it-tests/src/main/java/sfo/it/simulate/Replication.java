@@ -125,11 +125,10 @@ final class Replication {
     private void send(String to, MirrorMessage sent) {
         Participant other = participant.group.on(to);
         // An older agent knows neither the progress in a heartbeat nor the branch point that is compared with it.
-        MirrorMessage message =
-                sent instanceof MirrorMessage.OpenTarget open && (world.isBeforeUpgrade() || other.node.older)
-                        ? new MirrorMessage.OpenTarget(
-                                open.from(), open.group(), open.volume(), open.claim(), open.acceptLoss())
-                        : sent;
+        MirrorMessage message = sent instanceof MirrorMessage.OpenTarget open && other.node.older
+                ? new MirrorMessage.OpenTarget(
+                        open.from(), open.group(), open.volume(), open.claim(), open.acceptLoss())
+                : sent;
         world.deliver(participant.node, other.node, () -> other.replication.take(new MirrorInput.Received(message)));
     }
 

@@ -14,6 +14,7 @@ import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Hold;
 import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
+import sfo.protocol.model.ProgressReport;
 import sfo.protocol.model.ReplicaRecord;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.GroupMessage.Beat;
@@ -140,6 +141,11 @@ final class VoteDefects {
     }
 
     static Beat copy(Beat b, List<MirrorState> mirrors, Optional<ReplicaRecord> replicas) {
+        return copy(b, mirrors, replicas, b.progress());
+    }
+
+    static Beat copy(
+            Beat b, List<MirrorState> mirrors, Optional<ReplicaRecord> replicas, Optional<ProgressReport> progress) {
         return new Beat(
                 b.from(),
                 b.group(),
@@ -157,7 +163,12 @@ final class VoteDefects {
                 b.leavesFor(),
                 b.autoStopped(),
                 replicas,
-                b.health());
+                b.health(),
+                List.of(),
+                List.of(),
+                false,
+                progress,
+                Optional.empty());
     }
 
     /** Hides used tokens, and the errors of attempts to create one. */
