@@ -56,6 +56,7 @@ public final class OutdatedCopies {
      *
      * @param resume the command that resumes the group now, without {@code --accept-loss}
      * @param heard the standby's heartbeat, if it responds
+     * @param spare a spare that has the only complete copy among the other appliances that respond
      */
     public static String remedy(
             String group,
@@ -63,16 +64,23 @@ public final class OutdatedCopies {
             String resume,
             List<MirrorState> states,
             Optional<String> standby,
-            Optional<Beat> heard) {
+            Optional<Beat> heard,
+            Optional<String> spare) {
         String other = standby.map(name -> heard.isEmpty()
                         ? "start " + name + ", which may have the newer data"
-                        : "to serve the data on " + name + ", which may lack writes too, power " + owner
-                                + " off, and on " + name + " run: sfo check " + group)
+                        : stepAside(group, owner, name))
                 .orElse("put the newest disk back");
         return areServable(states)
                 ? other + "; or, to serve the older data and lose the newer writes, on " + owner + " run: " + resume
                         + " --accept-loss"
-                : other;
+                : other
+                        + spare.map(name -> "; or, " + stepAside(group, owner, name))
+                                .orElse("");
+    }
+
+    private static String stepAside(String group, String owner, String member) {
+        return "to serve the data on " + member + ", which may lack writes too, power " + owner + " off, and on "
+                + member + " run: sfo check " + group;
     }
 
     /** The finding that a failover to this appliance would lose writes. */

@@ -1,5 +1,6 @@
 package sfo.agent.rules.readiness;
 
+import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +53,16 @@ public final class SpareRules {
                                 there
                                         + "; if no other member can take over, to serve the older copy, run: sfo failover "
                                         + group.name() + " --accept-loss"));
+    }
+
+    /** A spare with a complete but older copy, if no responding standby has a complete one. */
+    public static Optional<String> withLastCopy(GroupDefinition group, Collection<Beat> beats) {
+        List<String> complete = beats.stream()
+                .filter(beat -> isComplete(group, beat.mirrors()))
+                .map(Beat::from)
+                .sorted()
+                .toList();
+        return complete.stream().findFirst().filter(any -> complete.stream().allMatch(group::isSpare));
     }
 
     private static boolean isComplete(GroupDefinition group, List<MirrorState> states) {

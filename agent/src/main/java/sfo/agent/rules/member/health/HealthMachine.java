@@ -27,6 +27,7 @@ import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.readiness.MaintenanceRules;
 import sfo.agent.rules.readiness.MoveRules;
 import sfo.agent.rules.readiness.ReplicaRules;
+import sfo.agent.rules.readiness.SpareRules;
 import sfo.agent.rules.readiness.UndoRules;
 import sfo.agent.rules.saga.RepairRules;
 import sfo.agent.rules.saga.SagaRequest;
@@ -215,7 +216,8 @@ public final class HealthMachine {
                 resume,
                 replicas.states(),
                 destination(),
-                destination().flatMap(liveness::heartbeat));
+                destination().flatMap(liveness::heartbeat),
+                SpareRules.withLastCopy(context.definition(), liveness.heartbeats()));
     }
 
     private boolean isManaged(MirrorState state) {
