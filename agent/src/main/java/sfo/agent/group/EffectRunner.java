@@ -73,7 +73,7 @@ final class EffectRunner {
             .on(MemberEffect.InspectMounts.class, EffectRunner::inspectMounts)
             .on(MemberEffect.CheckHealth.class, (r, e) -> r.health.poll(e))
             .on(MemberEffect.ReadProgress.class, (r, e) -> r.progress.read(e, r.comesIn))
-            .on(MemberEffect.StoreProgress.class, (r, e) -> r.progress.store(e.progress()))
+            .on(MemberEffect.StoreProgress.class, (r, e) -> r.progress.store(e.progress(), r.comesIn))
             .on(MemberEffect.PublishCopies.class, (r, e) -> r.tellMirrors(new MirrorInput.Copies(e.copies())))
             .on(MemberEffect.MakeRoom.class, (r, e) -> r.around.reserve().free())
             .on(MemberEffect.AskClaims.class, EffectRunner::askClaims)

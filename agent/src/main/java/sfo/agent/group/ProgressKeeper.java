@@ -57,30 +57,31 @@ final class ProgressKeeper {
     }
 
     /** Writes in the background, one file at a time, so that a hung disk blocks only one thread. */
-    void store(StoredProgress progress) {
+    void store(StoredProgress progress, Consumer<Input> results) {
         unwritten.set(progress);
-        writeNext();
+        writeNext(results);
     }
 
-    private void writeNext() {
+    private void writeNext(Consumer<Input> results) {
         if (unwritten.get() != null && writing.compareAndSet(false, true)) {
-            around.runner().waiting(this::write).whenComplete((done, error) -> {
+            around.runner().waiting(() -> write(results)).whenComplete((done, error) -> {
                 // A rejected task only means that the agent has stopped.
                 if (!(error instanceof RejectedExecutionException)) {
                     report(error == null ? "" : Failures.why(error));
                     writing.set(false);
-                    writeNext();
+                    writeNext(results);
                 }
             });
         }
     }
 
-    private Path write() throws IOException {
+    private Path write(Consumer<Input> results) throws IOException {
         StoredProgress next = unwritten.getAndSet(null);
         if (StoredProgress.NONE.equals(next)) {
             Durable.delete(file);
         } else if (next != null) {
             Durable.write(file, Json.bytes(next));
+            results.accept(new Input.ProgressStored(next));
         }
         return file;
     }

@@ -477,6 +477,7 @@ final class Participant {
             Input input = inbox.poll();
             if (input instanceof Input.Received heard) {
                 hears(heard.message().from());
+                group.restores.onHeard(this, heard.message().from());
             }
             Moment now = moment();
             Decision decision = world.rules.member(me, state, memory, now, input);

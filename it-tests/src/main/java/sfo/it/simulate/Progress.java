@@ -60,6 +60,7 @@ final class Progress {
         participant.node.later(1 + world.randomInt(20), () -> {
             if (mine == writes && participant.node.stores()) {
                 file = request.progress();
+                participant.take(new Input.ProgressStored(file));
             }
         });
     }

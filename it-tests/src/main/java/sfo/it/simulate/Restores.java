@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import sfo.agent.rules.progress.StoredProgress;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.ReplicaRecord;
 
@@ -37,6 +38,9 @@ final class Restores {
     private final Set<Integer> acknowledged = new HashSet<>();
     /** The copies that lack writes which were once mirrored to them, so that a resync of the changes would not do. */
     private final Set<Participant> rolledBack = new HashSet<>();
+
+    /** The number of stamps when a voter last heard another, by listener and sender. */
+    private final Map<List<String>, Integer> heardAt = new HashMap<>();
 
     private int stamps;
     private int newest;
@@ -118,7 +122,7 @@ final class Restores {
         }
         participant.copy.powerCut();
         group.forgetWritesWithoutCopy();
-        if (!isKnownToEveryOtherVoter(participant)) {
+        if (!isKnownToEveryOtherVoter(participant) && !isRecognisedAsRestored(participant, backup)) {
             forgotten = true;
             group.excuseMistake("a voter has missed what " + participant.name + " has forgotten");
         }
@@ -137,6 +141,24 @@ final class Restores {
                         && (voters.size() == 2 || !hasMissedOutdating(voter))
                         && (voter.progress.remembered() + RECOGNISED / 2 > newest
                                 || (voters.size() == 2 && Progress.index(voter.copy) >= newest)));
+    }
+
+    /** Whether a witness or spare has gone back far enough since each of the other voters last heard from it. */
+    private boolean isRecognisedAsRestored(Participant restored, Backup backup) {
+        GroupDefinition definition =
+                group.on(newestClaim().appliance()).definition().orElse(group.definition());
+        return (definition.isSpare(restored.name) || !definition.members().contains(restored.name))
+                && group.participants()
+                        .filter(voter -> voter != restored && voter.isVoter())
+                        .allMatch(voter -> voter.claim().equals(newestClaim())
+                                && heardAt.getOrDefault(List.of(voter.name, restored.name), 0)
+                                        >= backup.stamps + RECOGNISED);
+    }
+
+    void onHeard(Participant listener, String sender) {
+        if (!backups.isEmpty()) {
+            heardAt.put(List.of(listener.name, sender), stamps);
+        }
     }
 
     /** Whether a majority has the newest replica record again, after a restore had left it with a minority (ADR 0016). */

@@ -83,19 +83,32 @@ class RestoredMachineIT extends Scenario {
         awaitProtected(a);
         writeOn(a, witness);
         Backup backup = new Backup(witness);
+        writeOn(a, b);
+        writeOn(a, b);
         b.cutPower();
         writeOn(a, witness);
 
         // The restored witness has a record that names b as up to date, until it hears from a.
+        a.cutPower();
         backup.restoreMachine();
         witness.start();
-        a.sfo.awaitServing();
-        writeOn(a, witness);
-        a.cutPower();
         b.start();
         b.sfo.awaitCheck(check ->
                 check.codes().contains("MIRROR-BEHIND") && !check.codes().contains("NO-MAJORITY"));
         b.sfo.refused("MIRROR-BEHIND", "failover demo -y");
+
+        cluster.start();
+        awaitProtected(a);
+        a.sfo.must("group set demo --auto-failover on");
+        cluster.awaitReady(a);
+
+        // A witness that was only switched off has missed as much, but has forgotten nothing.
+        witness.cutPower();
+        writeOn(a, b);
+        a.cutPower();
+        witness.start();
+        b.sfo.awaitServing();
+        records.writeAndVerify(b);
     }
 
     @Test

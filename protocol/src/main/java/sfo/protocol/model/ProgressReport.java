@@ -1,6 +1,9 @@
 package sfo.protocol.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 
 /**
  * What a voter's heartbeat says about the progress of the volumes.
@@ -10,8 +13,13 @@ import java.util.Map;
  *     whose progress is unknown
  * @param reading whether the sender is still reading a copy that may be newer than {@code known}
  */
-public record ProgressReport(ProgressRecord known, Map<String, VolumeProgress> copies, boolean reading) {
+public record ProgressReport(
+        ProgressRecord known,
+        Map<String, VolumeProgress> copies,
+        boolean reading,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<VoterProgress> voter) {
     public ProgressReport {
+        voter = Objects.requireNonNullElse(voter, Optional.empty());
         copies = Map.copyOf(copies);
     }
 }

@@ -7,6 +7,7 @@ import sfo.protocol.model.BranchPoint;
 import sfo.protocol.model.ProgressRecord;
 import sfo.protocol.model.ProgressReport;
 import sfo.protocol.model.VolumeProgress;
+import sfo.protocol.model.VoterProgress;
 import sfo.protocol.peer.GroupMessage;
 import sfo.protocol.peer.MirrorMessage;
 
@@ -17,7 +18,11 @@ final class StoredProgress {
     static Map<String, Object> samples() {
         VolumeProgress progress = new VolumeProgress("5f00", 812, 8192);
         var report = new ProgressReport(
-                new ProgressRecord(3, 40, Map.of("tank", progress)), Map.of("tank", progress.at(700)), true);
+                new ProgressRecord(3, 40, Map.of("tank", progress)),
+                Map.of("tank", progress.at(700)),
+                true,
+                Optional.of(
+                        new VoterProgress(new ProgressRecord(3, 40, Map.of()), new ProgressRecord(3, 36, Map.of()))));
         var plain = Stored.messages().stream()
                 .filter(MirrorMessage.OpenTarget.class::isInstance)
                 .map(MirrorMessage.OpenTarget.class::cast)

@@ -67,6 +67,7 @@ public final class MemberRules {
                 m.health.onChecked(in);
                 m.escalation.onChecked();
             })
+            .on(Input.ProgressStored.class, (m, in) -> m.progress.onStored(in))
             .on(Input.ProgressRead.class, (m, in) -> {
                 m.progress.onRead(in);
                 pollOperation(m);

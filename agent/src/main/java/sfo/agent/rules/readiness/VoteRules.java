@@ -94,8 +94,20 @@ public final class VoteRules {
         return ReasonCode.MIRROR_BEHIND.lossy(
                 voter + " has recorded the replicas on " + candidate
                         + " as outdated: the active appliance may have acknowledged writes without them",
-                "bring the active appliance back; or, to fail over with the local data, run: sfo failover " + group
-                        + " --accept-loss");
+                withOutdatedReplicas(group));
+    }
+
+    /** @param voter an appliance that knows less than it once had stored */
+    public static Reason forgotten(String group, String candidate, String voter) {
+        return ReasonCode.MIRROR_BEHIND.lossy(
+                voter + " seems to have been restored from a backup, so it cannot confirm that the replicas on "
+                        + candidate + " have every acknowledged write",
+                withOutdatedReplicas(group));
+    }
+
+    private static String withOutdatedReplicas(String group) {
+        return "bring the active appliance back; or, to fail over with the local data, run: sfo failover " + group
+                + " --accept-loss";
     }
 
     /** The finding that writes are held because no majority has stored that the replicas are outdated. */

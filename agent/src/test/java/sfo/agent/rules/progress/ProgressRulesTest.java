@@ -168,7 +168,8 @@ class ProgressRulesTest {
                 "branch":{"fileSystem":"fs","shared":98,"last":100}}}}""";
         var expected = new StoredProgress(
                 new ProgressRecord(3, 7, Map.of("tank", at(100))),
-                Map.of("db", CopyHistory.following(at(5)), "tank", new CopyHistory(at(100), true, 98, BRANCH)));
+                Map.of("db", CopyHistory.following(at(5)), "tank", new CopyHistory(at(100), true, 98, BRANCH)),
+                Map.of());
         assertThat(Json.readComplete(stored, StoredProgress.class)).isEqualTo(expected);
         assertThat(Json.readComplete(Json.text(expected), StoredProgress.class)).isEqualTo(expected);
     }

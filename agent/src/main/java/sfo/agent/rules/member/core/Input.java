@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import sfo.agent.rules.progress.StoredProgress;
 import sfo.agent.rules.saga.AdjustResult;
 import sfo.agent.rules.saga.SagaState;
 import sfo.protocol.events.SagaEvent;
@@ -106,6 +107,9 @@ public sealed interface Input {
 
     /** Answers {@link MemberEffect.ReadProgress}; {@code error} says why nothing was found. */
     record ProgressRead(String volume, String subject, Optional<VolumeProgress> found, String error) implements Input {}
+
+    /** Answers a {@link MemberEffect.StoreProgress} that has succeeded. */
+    record ProgressStored(StoredProgress progress) implements Input {}
 
     /** The serving saga has finished a repair; {@code error} is empty if every step succeeded. */
     record Repaired(String saga, String error) implements Input {}

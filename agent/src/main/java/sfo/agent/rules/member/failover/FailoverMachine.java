@@ -415,9 +415,8 @@ public final class FailoverMachine {
                         && !assessment.group().mirroredVolumes().isEmpty());
     }
 
-    private Answer outdated(Assessment assessment, String voter) {
-        return FailoverRefusals.because(
-                assessment, "writes may be missing", VoteRules.outdated(context.group(), context.self(), voter));
+    private static Answer mayLoseWrites(Assessment assessment, Reason why) {
+        return FailoverRefusals.because(assessment, "writes may be missing", why);
     }
 
     /**
@@ -441,7 +440,9 @@ public final class FailoverMachine {
                             counted.ballot().basis().filter(basis -> !VoteRules.vouches(record, context.self(), basis)))
                     .isPresent();
             if (contradicts && operation.isIn(FailoverState.Voting.class)) {
-                operation.finish(outdated(counted.takeover().assessment(), answer.from()));
+                operation.finish(mayLoseWrites(
+                        counted.takeover().assessment(),
+                        VoteRules.outdated(context.group(), context.self(), answer.from())));
             }
         });
     }
@@ -481,6 +482,7 @@ public final class FailoverMachine {
     private void claim(FailoverState.Takeover takeover) {
         Assessment assessment = takeover.assessment();
         boolean responded = !isOverridden() && hasResponded(takeover);
+        Optional<Reason> outdated = basis(assessment).flatMap(any -> preflight.outdated(assessment.group()));
         Optional<String> saga = context.journal().openOperation();
         if (saga.isPresent()
                 || !takeover.claim().outranks(context.claim())
@@ -495,10 +497,9 @@ public final class FailoverMachine {
         } else if (context.journal().version() > assessment.group().version()) {
             // Give up, because the plan, the voters and the lease all came from the older definition.
             abandon(takeover, "the group's definition changed", FailoverRefusals.definitionChanged(assessment));
-        } else if (basis(assessment).isPresent() && preflight.isOutdated(assessment.group())) {
-            // This appliance's own replica record has changed since the pre-flight checks, and now marks the replicas
-            // as outdated.
-            abandon(takeover, "the replicas are outdated", outdated(assessment, context.self()));
+        } else if (outdated.isPresent()) {
+            // The records have changed since the pre-flight checks.
+            abandon(takeover, "the replicas are outdated", mayLoseWrites(assessment, outdated.get()));
         } else if (automatic.hasLostVote(assessment)) {
             abandon(
                     takeover,

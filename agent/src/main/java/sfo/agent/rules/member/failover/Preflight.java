@@ -255,9 +255,17 @@ public final class Preflight {
         return VoteRules.decides(group, context.journal().replicas()) ? Basis.RECORD : Basis.TIMING;
     }
 
-    /** Whether the locally stored replica record shows that a failover to this appliance could lose writes. */
-    boolean isOutdated(GroupDefinition group) {
-        return !VoteRules.vouches(context.journal().replicas(), context.self(), basis(group));
+    /** Why the replica records do not show that a failover to this appliance keeps every write. */
+    Optional<Reason> outdated(GroupDefinition group) {
+        if (!VoteRules.vouches(context.journal().replicas(), context.self(), basis(group))) {
+            return Optional.of(VoteRules.outdated(context.group(), context.self(), context.self()));
+        }
+        return context.otherVoters(group).stream()
+                .filter(voter -> basis(group) == Basis.RECORD && !voter.equals(failed()) && liveness.canVote(voter))
+                .filter(voter ->
+                        liveness.heartbeat(voter).filter(progress::hasGoneBack).isPresent())
+                .findFirst()
+                .map(voter -> VoteRules.forgotten(context.group(), context.self(), voter));
     }
 
     /**
@@ -266,10 +274,11 @@ public final class Preflight {
      */
     private List<Reason> byRecord(Assessment assessment, boolean overridden) {
         GroupDefinition group = assessment.group();
-        if (isOutdated(group)) {
+        Optional<Reason> outdated = outdated(group);
+        if (outdated.isPresent()) {
             List<Reason> found = new ArrayList<>(assessment.reasons());
             if (!ReasonCode.MIRROR_BEHIND.isIn(found)) {
-                found.add(VoteRules.outdated(context.group(), context.self(), context.self()));
+                found.add(outdated.get());
             }
             return found;
         }

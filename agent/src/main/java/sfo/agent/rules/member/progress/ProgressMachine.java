@@ -20,6 +20,7 @@ import sfo.agent.rules.progress.CopyHistory;
 import sfo.agent.rules.progress.ProgressRules;
 import sfo.agent.rules.progress.ProgressRules.Currency;
 import sfo.agent.rules.progress.StoredProgress;
+import sfo.agent.rules.progress.VoterHistory;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Role;
@@ -51,6 +52,7 @@ public final class ProgressMachine {
     private final Map<String, Copy> copies;
     private final Map<String, VolumeProgress> acknowledged;
     private ProgressRecord known;
+    private VoterHistory voters;
     private StoredProgress stored;
     private long storeAt;
     private boolean repeats;
@@ -62,12 +64,13 @@ public final class ProgressMachine {
         this.copies = new TreeMap<>(memory.copies());
         this.acknowledged = new HashMap<>(memory.acknowledged());
         this.known = memory.known();
+        this.voters = memory.voters();
         this.stored = memory.stored();
         this.storeAt = memory.storeAt();
     }
 
     public ProgressMemory memory() {
-        return new ProgressMemory(known, Map.copyOf(copies), Map.copyOf(acknowledged), stored, storeAt);
+        return new ProgressMemory(known, Map.copyOf(copies), Map.copyOf(acknowledged), voters, stored, storeAt);
     }
 
     // --- The record
@@ -106,6 +109,26 @@ public final class ProgressMachine {
                     known = heard;
                     follow();
                 });
+        beat.progress().flatMap(ProgressReport::voter).ifPresent(peer -> {
+            voters = voters.raised(beat.from(), peer.stored());
+            if (beat.claim().equals(context.claim()) && beat.claim().appliance().equals(beat.from())) {
+                voters = voters.raised(context.self(), peer.heard());
+            }
+        });
+    }
+
+    public void onStored(Input.ProgressStored written) {
+        if (!known.equals(ProgressRecord.NONE)) {
+            voters = voters.written(context.self(), written.progress());
+        }
+    }
+
+    /** Whether the sender was restored from a backup, and has not heard from the owner since. */
+    public boolean hasGoneBack(Beat beat) {
+        return beat.progress()
+                .flatMap(ProgressReport::voter)
+                .filter(reported -> voters.hasGoneBack(beat.from(), reported))
+                .isPresent();
     }
 
     /** Raises the record to a replica's progress. The mirror goes on while its agent is stopped or hears no heartbeats. */
@@ -136,7 +159,7 @@ public final class ProgressMachine {
         boolean reading = copies.values().stream()
                 .anyMatch(copy -> copy.facts().reading() == Reading.PENDING
                         && !copy.facts().watched());
-        return Optional.of(new ProgressReport(known, unlinked, reading))
+        return Optional.of(new ProgressReport(known, unlinked, reading, Optional.of(voters.report(context.self()))))
                 .filter(any -> !known.equals(ProgressRecord.NONE));
     }
 
@@ -148,6 +171,7 @@ public final class ProgressMachine {
             long generation = Math.max(context.claim().generation(), known.generation());
             known = new ProgressRecord(generation, known.sequence() + 1, volumes);
         }
+        voters = voters.raised(context.self(), known);
     }
 
     // --- The local copies
@@ -295,6 +319,7 @@ public final class ProgressMachine {
         }
         if (context.journal().destroyed()) {
             known = ProgressRecord.NONE;
+            voters = VoterHistory.NONE;
         }
         follow();
         boolean changed = !copies.equals(before);
@@ -308,7 +333,7 @@ public final class ProgressMachine {
 
     /** Stores a new branch point or a promotion at once, because the disk no longer shows them once it has been written. */
     private void store() {
-        var next = new StoredProgress(known, each(copies, copy -> copy.facts().history()));
+        var next = new StoredProgress(known, each(copies, copy -> copy.facts().history()), voters.reached());
         Function<CopyHistory, List<?>> urgent = history -> List.of(history.branch(), history.asPrimary());
         boolean branched = !each(next.copies(), urgent).equals(each(stored.copies(), urgent));
         boolean loaded = context.exists() || context.journal().destroyed();

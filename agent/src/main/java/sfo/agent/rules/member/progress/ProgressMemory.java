@@ -10,6 +10,7 @@ import sfo.agent.rules.progress.CopyHistory;
 import sfo.agent.rules.progress.ProgressRules;
 import sfo.agent.rules.progress.ProgressRules.Currency;
 import sfo.agent.rules.progress.StoredProgress;
+import sfo.agent.rules.progress.VoterHistory;
 import sfo.agent.rules.readiness.ReplicaRules;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.ProgressRecord;
@@ -25,10 +26,17 @@ public record ProgressMemory(
         ProgressRecord known,
         Map<String, Copy> copies,
         Map<String, VolumeProgress> acknowledged,
+        VoterHistory voters,
         StoredProgress stored,
         long storeAt) {
     public static ProgressMemory fresh(StoredProgress stored, long nanos) {
-        return new ProgressMemory(stored.known(), Map.of(), Map.of(), stored, nanos);
+        return new ProgressMemory(
+                stored.known(),
+                Map.of(),
+                Map.of(),
+                new VoterHistory(stored.voters(), ProgressRecord.NONE),
+                stored,
+                nanos);
     }
 
     /** The volumes whose local copies are in one of these states. A volume without any known progress is in none. */

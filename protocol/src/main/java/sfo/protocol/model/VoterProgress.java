@@ -1,0 +1,9 @@
+package sfo.protocol.model;
+
+/**
+ * How far a voter has followed the owner of the claim (ADR 0016). What it learns from other voters does not count.
+ *
+ * @param heard the newest record that the voter has received from an owner, without its volumes
+ * @param stored an earlier value of {@code heard}, which only a restore can make the voter forget
+ */
+public record VoterProgress(ProgressRecord heard, ProgressRecord stored) {}
