@@ -86,7 +86,8 @@ final class AutomaticBenchmark {
             powerCut(leased + ", tie-breaker", bench.spec().withTiebreaker().group("--lease 2"), true, "a");
             powerCut(stall + "on, tie-breaker", bench.spec().withTiebreaker().group("--lease 2"), true, "b");
         });
-        Keepalived.measure(bench);
+        OtherProduct.KEEPALIVED.measure(bench, 1);
+        OtherProduct.PACEMAKER.measure(bench, 100, fenced, leased);
     }
 
     private void powerCut(String name, ClusterSpec spec, boolean automatic, String victim) {
