@@ -88,7 +88,12 @@ public final class OutdatedCopies {
         return ReasonCode.MIRROR_BEHIND.lossy(
                 "the local replica of volume " + volume + " is not known to have writes that were acknowledged; it was"
                         + " disconnected, or restored from a backup",
-                "bring the active appliance back; or, to fail over with the local data, run: sfo failover " + group
-                        + " --accept-loss");
+                remedyOnStandby(group));
+    }
+
+    /** The remedy for a standby whose replicas may lack writes. */
+    public static String remedyOnStandby(String group) {
+        return "bring the active appliance back; or, to fail over with the local data, run: sfo failover " + group
+                + " --accept-loss";
     }
 }

@@ -3,6 +3,7 @@ package sfo.agent.rules.readiness;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import sfo.agent.rules.health.OutdatedCopies;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.MirrorState;
 import sfo.protocol.model.MirrorState.Sync;
@@ -94,7 +95,7 @@ public final class VoteRules {
         return ReasonCode.MIRROR_BEHIND.lossy(
                 voter + " has recorded the replicas on " + candidate
                         + " as outdated: the active appliance may have acknowledged writes without them",
-                withOutdatedReplicas(group));
+                OutdatedCopies.remedyOnStandby(group));
     }
 
     /** @param voter an appliance that knows less than it once had stored */
@@ -102,12 +103,7 @@ public final class VoteRules {
         return ReasonCode.MIRROR_BEHIND.lossy(
                 voter + " seems to have been restored from a backup, so it cannot confirm that the replicas on "
                         + candidate + " have every acknowledged write",
-                withOutdatedReplicas(group));
-    }
-
-    private static String withOutdatedReplicas(String group) {
-        return "bring the active appliance back; or, to fail over with the local data, run: sfo failover " + group
-                + " --accept-loss";
+                OutdatedCopies.remedyOnStandby(group));
     }
 
     /** The finding that writes are held because no majority has stored that the replicas are outdated. */
