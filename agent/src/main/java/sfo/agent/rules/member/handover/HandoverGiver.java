@@ -186,13 +186,16 @@ public final class HandoverGiver {
         state = new GiverState.Offering(
                 new Offer(released.saga(), claim, List.of(), "", movedBy),
                 context.deadline(OPEN_TARGETS_TIMEOUT.plus(ANSWER_TIMEOUT)));
-        if (context.ownsClaim()) {
-            context.emit(
-                    new MemberEffect.OpenTargets(claim, context.definition().volumes()));
-        } else {
+        if (!context.ownsClaim()) {
             // Abort, because another appliance took over while this appliance was down. The offered claim would outrank
             // the new owner's claim, although the data here is older.
             abort(context.claimedBy());
+        } else if (!released.state().isOf(context.me().boot())) {
+            // The receiver would mirror to these copies without a resync, but they may have been restored since (I4).
+            abort(context.self() + " rebooted before it had permitted the handover");
+        } else {
+            context.emit(
+                    new MemberEffect.OpenTargets(claim, context.definition().volumes()));
         }
     }
 

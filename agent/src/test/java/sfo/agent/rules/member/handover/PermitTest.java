@@ -421,6 +421,16 @@ class PermitTest {
     }
 
     @Test
+    void offersNoCopyAsIdenticalAfterAReboot() {
+        OneMember b = undoing().booted("next").restarted().on(new Input.SagaWantsHandOver("files-2", released()));
+        assertThat(b.effects(MemberEffect.OpenTargets.class)).isEmpty();
+        assertThat(outcome(b))
+                .isInstanceOfSatisfying(
+                        SagaInput.HandedOver.class,
+                        ended -> assertThat(ended.opened()).isFalse());
+    }
+
+    @Test
     void doesNotSendPermitStoredForAnotherOffer() {
         OneMember b = offering().hears(new GroupMessage.AskPermit("a", "files", OFFER, "nonce"));
         b.on(new Input.PermitStored(new SagaEvent.Permitted(4, claim(9, "a"), TARGETS, VALID, NOON)));
