@@ -410,8 +410,8 @@ final class Mirror {
         VolumeCopy copy = participant.copy;
         // Also demote a copy that was promoted but lost power before any write. A real mirror can do this too, because
         // its record of the state before the promotion survives a power cut.
-        boolean unused =
-                copy.role == Role.IDLE && copy.sync == Sync.SOLO && !copy.written && !before.containsKey("served");
+        boolean unwritten = copy.sync == Sync.SOLO && !copy.written && !before.containsKey("served");
+        boolean unused = copy.role == Role.IDLE && unwritten;
         if (copy.role != Role.PRIMARY && !unused) {
             return;
         }
@@ -429,7 +429,7 @@ final class Mirror {
             close(s);
         } else if (copy.sync == Sync.LOST || (copy.sync == Sync.REPLICATING && copy.held)) {
             copy.setSync(Sync.LOST, copy.linkAliveAt); // The replica has every acknowledged write.
-        } else if (copy.sync == Sync.SOLO && !copy.written && before.containsKey("sync")) {
+        } else if (unwritten && before.containsKey("sync")) {
             Sync was = Sync.valueOf(before.getOrDefault("sync", "SOLO"));
             copy.sync = was == Sync.REPLICATING ? Sync.LOST : was;
             String since = before.getOrDefault("since", "");
