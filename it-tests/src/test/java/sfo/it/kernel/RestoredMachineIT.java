@@ -78,8 +78,8 @@ class RestoredMachineIT extends Scenario {
         restoresTheWitness();
     }
 
-    private void restoresTheWitness() {
-        Node witness = cluster.node(Cluster.WITNESS);
+    /** Backs the witness up while its record names b as up to date, and then writes without b. */
+    private Backup outdateTheStandby(Node witness) {
         awaitProtected(a);
         writeOn(a, witness);
         Backup backup = new Backup(witness);
@@ -87,20 +87,37 @@ class RestoredMachineIT extends Scenario {
         writeOn(a, b);
         b.cutPower();
         writeOn(a, witness);
+        return backup;
+    }
 
-        // The restored witness has a record that names b as up to date, until it hears from a.
-        a.cutPower();
-        backup.restoreMachine();
-        witness.start();
+    private void refusesTheStandbyAndRecovers() {
         b.start();
         b.sfo.awaitCheck(check ->
                 check.codes().contains("MIRROR-BEHIND") && !check.codes().contains("NO-MAJORITY"));
         b.sfo.refused("MIRROR-BEHIND", "failover demo -y");
-
         cluster.start();
         awaitProtected(a);
         a.sfo.must("group set demo --auto-failover on");
         cluster.awaitReady(a);
+    }
+
+    private void restoresTheWitness() {
+        Node witness = cluster.node(Cluster.WITNESS);
+
+        // The restored witness learns from a that b is outdated.
+        outdateTheStandby(witness).restoreMachine();
+        witness.start();
+        a.sfo.awaitServing();
+        writeOn(a, witness);
+        a.cutPower();
+        refusesTheStandbyAndRecovers();
+
+        // Without a, b notices that the witness has gone back.
+        Backup backup = outdateTheStandby(witness);
+        a.cutPower();
+        backup.restoreMachine();
+        witness.start();
+        refusesTheStandbyAndRecovers();
 
         // A witness that was only switched off has missed as much, but has forgotten nothing.
         witness.cutPower();

@@ -5,5 +5,6 @@ package sfo.protocol.model;
  *
  * @param heard the newest record that the voter has received from an owner, without its volumes
  * @param stored an earlier value of {@code heard}, which only a restore can make the voter forget
+ * @param owner whether the sender owns its claim and is not handing the group over, so that no newer record can exist
  */
-public record VoterProgress(ProgressRecord heard, ProgressRecord stored) {}
+public record VoterProgress(ProgressRecord heard, ProgressRecord stored, boolean owner) {}

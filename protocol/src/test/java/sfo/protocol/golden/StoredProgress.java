@@ -21,8 +21,8 @@ final class StoredProgress {
                 new ProgressRecord(3, 40, Map.of("tank", progress)),
                 Map.of("tank", progress.at(700)),
                 true,
-                Optional.of(
-                        new VoterProgress(new ProgressRecord(3, 40, Map.of()), new ProgressRecord(3, 36, Map.of()))));
+                Optional.of(new VoterProgress(
+                        new ProgressRecord(3, 40, Map.of()), new ProgressRecord(3, 36, Map.of()), true)));
         var plain = Stored.messages().stream()
                 .filter(MirrorMessage.OpenTarget.class::isInstance)
                 .map(MirrorMessage.OpenTarget.class::cast)

@@ -243,7 +243,7 @@ final class Heartbeats {
                 m.extensions.announced(),
                 m.extensions.ended(),
                 m.stop.announcesShutdown(),
-                m.progress.report(),
+                m.progress.report(m.giver.isGiving()),
                 m.tiebreaker.ticket());
     }
 }

@@ -93,7 +93,8 @@ final class Machines {
                 context, definedAt, liveness, vote, lease, claims, sagas, health, resume, standby, replication);
         cession = new Cession(context, liveness, replicas, lease, health, claims, election, sagas);
         preparation = new HandoverPreparation(context, liveness, replicas, health, sagas, standby, cession);
-        giver = new HandoverGiver(context, memory.giver(), liveness, replicas, lease, tiebreaker, claims, election);
+        giver = new HandoverGiver(
+                context, memory.giver(), liveness, replicas, progress, lease, tiebreaker, claims, election);
         receiver = new HandoverReceiver(context, memory.receiver(), liveness, progress, lease, claims, sagas);
         preflight = new Preflight(context, liveness, replicas, progress, lease, tiebreaker, health, giver, election);
         automatic = new AutomaticFailover(context, liveness, replicas, progress, lease, tiebreaker, resume);

@@ -2,6 +2,7 @@ package sfo.agent.rules.progress;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import sfo.protocol.model.ProgressRecord;
 import sfo.protocol.model.VoterProgress;
 
@@ -28,13 +29,17 @@ public record VoterHistory(Map<String, ProgressRecord> reached, ProgressRecord s
         return new VoterHistory(reached, file.voters().getOrDefault(self, ProgressRecord.NONE));
     }
 
-    public VoterProgress report(String self) {
-        return new VoterProgress(of(self), stored);
+    public VoterProgress report(String self, boolean owner) {
+        return new VoterProgress(of(self), stored, owner);
     }
 
-    /** Whether the voter knows less than it had stored. That ends when it hears from the owner. */
-    public boolean hasGoneBack(String voter, VoterProgress reported) {
-        return of(voter).isNewerThan(reported.heard());
+    /**
+     * Whether the voter knows less than it had stored. That ends when it hears from the owner.
+     *
+     * @param reported empty if the voter knows no progress, as after a restore to a release that kept none
+     */
+    public boolean hasGoneBack(String voter, Optional<VoterProgress> reported) {
+        return of(voter).isNewerThan(reported.map(VoterProgress::heard).orElse(ProgressRecord.NONE));
     }
 
     private ProgressRecord of(String voter) {

@@ -18,6 +18,7 @@ import sfo.agent.rules.member.election.ElectionMachine;
 import sfo.agent.rules.member.handover.GiverState.Fence;
 import sfo.agent.rules.member.lease.LeaseMachine;
 import sfo.agent.rules.member.liveness.LivenessMachine;
+import sfo.agent.rules.member.progress.ProgressMachine;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.member.tiebreaker.TiebreakerMachine;
 import sfo.agent.rules.readiness.VoteRules;
@@ -61,6 +62,7 @@ public final class HandoverGiver {
     private final DecisionContext context;
     private final LivenessMachine liveness;
     private final LocalReplicas replicas;
+    private final ProgressMachine progress;
     private final LeaseMachine lease;
     private final TiebreakerMachine tiebreaker;
     private final Claims claims;
@@ -74,6 +76,7 @@ public final class HandoverGiver {
             GiverMemory memory,
             LivenessMachine liveness,
             LocalReplicas replicas,
+            ProgressMachine progress,
             LeaseMachine lease,
             TiebreakerMachine tiebreaker,
             Claims claims,
@@ -84,6 +87,7 @@ public final class HandoverGiver {
         this.backupDueAt = memory.backupDueAt();
         this.liveness = liveness;
         this.replicas = replicas;
+        this.progress = progress;
         this.lease = lease;
         this.tiebreaker = tiebreaker;
         this.claims = claims;
@@ -423,9 +427,16 @@ public final class HandoverGiver {
     public void onVote(GroupMessage.Acknowledge answer) {
         if (state instanceof GiverState.Expired expired
                 && !expired.votes().isEmpty()
-                && answer.grants(revocation(expired.offer()))) {
+                && answer.grants(revocation(expired.offer()))
+                && !mayHaveForgotten(answer.from())) {
             count(expired, answer.from());
         }
+    }
+
+    /** A restored voter may have forgotten that it let the receiver write without this appliance's replicas (I4). */
+    private boolean mayHaveForgotten(String voter) {
+        return context.journal().replicas().enforced()
+                && liveness.heartbeat(voter).map(progress::hasGoneBack).orElse(true);
     }
 
     /**

@@ -29,6 +29,7 @@ import sfo.protocol.model.ProgressRecord;
 import sfo.protocol.model.ProgressReport;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeProgress;
+import sfo.protocol.model.VoterProgress;
 import sfo.protocol.peer.GroupMessage.Beat;
 
 /**
@@ -111,7 +112,7 @@ public final class ProgressMachine {
                 });
         beat.progress().flatMap(ProgressReport::voter).ifPresent(peer -> {
             voters = voters.raised(beat.from(), peer.stored());
-            if (beat.claim().equals(context.claim()) && beat.claim().appliance().equals(beat.from())) {
+            if (beat.claim().equals(context.claim()) && peer.owner()) {
                 voters = voters.raised(context.self(), peer.heard());
             }
         });
@@ -125,10 +126,7 @@ public final class ProgressMachine {
 
     /** Whether the sender was restored from a backup, and has not heard from the owner since. */
     public boolean hasGoneBack(Beat beat) {
-        return beat.progress()
-                .flatMap(ProgressReport::voter)
-                .filter(reported -> voters.hasGoneBack(beat.from(), reported))
-                .isPresent();
+        return voters.hasGoneBack(beat.from(), beat.progress().flatMap(ProgressReport::voter));
     }
 
     /** Raises the record to a replica's progress. The mirror goes on while its agent is stopped or hears no heartbeats. */
@@ -147,8 +145,12 @@ public final class ProgressMachine {
                 });
     }
 
-    /** What to send in a heartbeat; empty until a record exists. */
-    public Optional<ProgressReport> report() {
+    /**
+     * What to send in a heartbeat; empty until a record exists.
+     *
+     * @param giving whether this appliance is handing the group over, so that the receiver may have newer records
+     */
+    public Optional<ProgressReport> report(boolean giving) {
         Map<String, VolumeProgress> unlinked = new HashMap<>();
         copies.forEach((volume, copy) -> {
             CopyFacts facts = copy.facts();
@@ -159,7 +161,8 @@ public final class ProgressMachine {
         boolean reading = copies.values().stream()
                 .anyMatch(copy -> copy.facts().reading() == Reading.PENDING
                         && !copy.facts().watched());
-        return Optional.of(new ProgressReport(known, unlinked, reading, Optional.of(voters.report(context.self()))))
+        VoterProgress voter = voters.report(context.self(), context.ownsClaim() && !giving);
+        return Optional.of(new ProgressReport(known, unlinked, reading, Optional.of(voter)))
                 .filter(any -> !known.equals(ProgressRecord.NONE));
     }
 
