@@ -10,8 +10,10 @@ import sfo.protocol.model.VolumeProgress;
  * @param watched whether this agent has seen the copy being written. If so, it cannot have been restored since
  */
 public record CopyFacts(CopyHistory history, Reading reading, Optional<VolumeProgress> found, boolean watched) {
-    /** How far a primary's index may rise without clients. Each mount and unmount raises that of btrfs and ZFS. */
+    /** How far mounts and unmounts may raise a primary's index on btrfs and ZFS, without any client. */
     private static final long WITHOUT_CLIENTS = 30;
+    /** How many stamps a primary's probe may write while it steps down. On ext4 and XFS, nothing else raises the index. */
+    private static final long LATE_STAMPS = 8;
 
     /** The state of the read of the copy's disk. */
     public enum Reading {
@@ -32,7 +34,8 @@ public record CopyFacts(CopyHistory history, Reading reading, Optional<VolumePro
         VolumeProgress held = history.held();
         return progress().map(disk -> {
             long announced = held.fileSystem().equals(disk.fileSystem()) ? Math.min(disk.index(), held.index()) : 0;
-            return disk.at(Math.max(announced, disk.index() - (history.asPrimary() ? WITHOUT_CLIENTS : 1)));
+            long uncertain = !history.asPrimary() ? 1 : disk.offset() == 0 ? WITHOUT_CLIENTS : LATE_STAMPS;
+            return disk.at(Math.max(announced, disk.index() - uncertain));
         });
     }
 
