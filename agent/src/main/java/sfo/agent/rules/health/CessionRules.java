@@ -84,7 +84,10 @@ public final class CessionRules {
 
     private static boolean isNewest(Volume volume, OutdatedOwner owner, Beat standby) {
         String name = volume.name();
-        boolean wroteAlone = !owner.outdated().contains(name)
+        // Only a copy that has been read is known to be old. One that cannot be read may have the newest writes.
+        boolean old =
+                owner.outdated().contains(name) && owner.found().apply(name).isPresent();
+        boolean wroteAlone = !old
                 && of(volume, owner.states())
                         .filter(own -> own.sync() != Sync.SOLO)
                         .isEmpty();

@@ -31,8 +31,10 @@ class ProgressMachineTest {
     private final OneMember a = OneMember.serving("a", Sample.group(), A1);
     private final OneMember b = OneMember.of("b", Sample.group(), A1);
 
-    private static VolumeProgress at(long index) {
-        return new VolumeProgress("fs", index, 4096);
+    private long offset = 4096;
+
+    private VolumeProgress at(long index) {
+        return new VolumeProgress("fs", index, offset);
     }
 
     private static Input mirror(Role role, Sync sync) {
@@ -47,10 +49,10 @@ class ProgressMachineTest {
         b.at(a.millis).hears(a.beat("b"));
     }
 
-    private static void read(OneMember member, long index) {
+    private void read(OneMember member, long index) {
         MemberEffect.ReadProgress request =
                 member.effects(MemberEffect.ReadProgress.class).get(0);
-        assertThat(request.offset()).isEqualTo(4096);
+        assertThat(request.offset()).isEqualTo(offset);
         member.on(new Input.ProgressRead("tank", request.subject(), Optional.of(at(index)), ""));
     }
 
@@ -133,6 +135,7 @@ class ProgressMachineTest {
 
     @Test
     void theMountOfAFailoverThatRolledBackIsNotAcknowledgedProgress() {
+        offset = 0;
         write(200);
         read(b.on(mirror(Role.SECONDARY, Sync.LOST)), 200);
         read(b.on(mirror(Role.PRIMARY, Sync.SOLO)), 200);
@@ -142,6 +145,28 @@ class ProgressMachineTest {
         assertThat(b.memory.progress().copies().values())
                 .extracting(copy -> copy.facts().acknowledged())
                 .containsExactly(Optional.of(at(200)));
+    }
+
+    @Test
+    void theStampsOnAFormerPrimaryCountAlthoughItsDataDirectoryIsOld() {
+        restoreOwner(120);
+        assertThat(a.memory.progress().copies().values())
+                .extracting(copy -> copy.facts().acknowledged())
+                .containsExactly(Optional.of(at(112)));
+    }
+
+    @Test
+    void anOwnerThatWroteAloneDoesNotCedeWhileItsDiskCannotBeRead() {
+        write(200);
+        read(b.on(mirror(Role.SECONDARY, Sync.LOST)), 200);
+        boot(a, stored(a));
+        MemberEffect.ReadProgress request = a.on(mirror(Role.IDLE, Sync.SOLO))
+                .effects(MemberEffect.ReadProgress.class)
+                .get(0);
+        a.on(new Input.ProgressRead("tank", request.subject(), Optional.empty(), "input/output error"));
+        exchange();
+        move();
+        assertThat(a.answer().reasons()).extracting(Reason::code).containsExactly("MIRROR-BEHIND");
     }
 
     @Test
