@@ -405,6 +405,9 @@ final class Group {
         if (!hasVolume()) {
             return;
         }
+        if (lossAccepted) {
+            restores.onLossAccepted(participant);
+        }
         if (lossAccepted || !excuse.isEmpty()) {
             acceptLossAt(participant);
         } else if (!participant.copy.data.containsAll(acknowledged)) {

@@ -35,6 +35,9 @@ final class Liveness {
         }
         world.runUntil(world.now() + 30_000);
         GroupDefinition known = victim.definition().orElseThrow();
+        for (int waited = 0; waited < 15 && known.tiebreaker().isPresent() && !victim.hasToken(); waited++) {
+            world.runUntil(world.now() + 1_000);
+        }
         boolean ready = victim.isServing()
                 && known.maintenance().isEmpty()
                 && known.standbyOf(victim.name)

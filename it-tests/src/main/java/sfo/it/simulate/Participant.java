@@ -34,6 +34,7 @@ import sfo.agent.rules.member.failover.AutomaticFailover;
 import sfo.agent.rules.member.failover.FailoverState;
 import sfo.agent.rules.member.replication.Assignment;
 import sfo.agent.rules.member.replication.MirrorInput;
+import sfo.agent.rules.member.tiebreaker.TokenState;
 import sfo.agent.rules.readiness.LivenessRules;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.readiness.Verdict;
@@ -475,10 +476,6 @@ final class Participant {
     private void pump() {
         while (node.answers() && !storing && !inbox.isEmpty()) {
             Input input = inbox.poll();
-            if (input instanceof Input.Received heard) {
-                hears(heard.message().from());
-                group.restores.onHeard(this, heard.message().from());
-            }
             Moment now = moment();
             Decision decision = world.rules.member(me, state, memory, now, input);
             if (input instanceof Input.Assessed assessed) {
@@ -486,12 +483,27 @@ final class Participant {
                         other -> world.rules.member(me, state, memory, now, other), memory, assessed, decision);
             }
             memory = decision.memory();
+            if (input instanceof Input.Received heard && !isOvertaken(heard.message())) {
+                hears(heard.message().from());
+                group.restores.onHeard(this, heard.message().from());
+            }
             if (decision.events().isEmpty()) {
                 decision.effects().forEach(this::runEffect);
             } else {
                 store(decision);
             }
         }
+    }
+
+    /** A heartbeat that arrives after a later one is ignored, and is no sign of steady contact. */
+    private boolean isOvertaken(GroupMessage message) {
+        return message instanceof Beat
+                && !message.equals(memory.liveness().heartbeats().get(message.from()));
+    }
+
+    /** Whether this member could win the tie-breaker now. Lost heartbeats can spend a token. */
+    boolean hasToken() {
+        return memory.tiebreaker().state() == TokenState.ARMED;
     }
 
     private Moment moment() {

@@ -31,7 +31,7 @@ final class Progress {
     }
 
     private static VolumeProgress at(int index) {
-        return new VolumeProgress("fs", index, 0);
+        return new VolumeProgress("fs", index, 4096);
     }
 
     /** Writes a stamp, and returns the progress if the write is acknowledged. */

@@ -39,6 +39,8 @@ final class Restores {
     /** The copies that lack writes which were once mirrored to them, so that a resync of the changes would not do. */
     private final Set<Participant> rolledBack = new HashSet<>();
 
+    private final Map<Participant, Set<Integer>> givenUp = new HashMap<>();
+
     /** The number of stamps when a voter last heard another, by listener and sender. */
     private final Map<List<String>, Integer> heardAt = new HashMap<>();
 
@@ -145,6 +147,9 @@ final class Restores {
 
     /** Whether a witness or spare has gone back far enough since each of the other voters last heard from it. */
     private boolean isRecognisedAsRestored(Participant restored, Backup backup) {
+        if (newestClaim().isNone()) {
+            return false;
+        }
         GroupDefinition definition =
                 group.on(newestClaim().appliance()).definition().orElse(group.definition());
         return (definition.isSpare(restored.name) || !definition.members().contains(restored.name))
@@ -190,6 +195,14 @@ final class Restores {
                 .orElseThrow();
     }
 
+    /** An operator has given up the writes that {@code holder} lacks. A spare need not save its copy of them. */
+    void onLossAccepted(Participant holder) {
+        GroupDefinition definition = holder.definition().orElseThrow();
+        group.participants()
+                .filter(member -> member != holder && definition.isSpare(member.name))
+                .forEach(spare -> givenUp.put(spare, Set.copyOf(spare.copy.data)));
+    }
+
     boolean hasRestored() {
         return restored;
     }
@@ -208,6 +221,7 @@ final class Restores {
         }
         long lost = replica.copy.data.stream()
                 .filter(record -> acknowledged.contains(record) && !primary.copy.data.contains(record))
+                .filter(record -> !givenUp.getOrDefault(replica, Set.of()).contains(record))
                 .count();
         if (restored && lost > RECENT_WRITES && sync != Sync.INCONSISTENT && !primary.mayDiscard(claim)) {
             throw new World.Violation("I4", primary.name + " overwrites " + lost + " newer writes on " + replica.name);

@@ -253,6 +253,10 @@ final class Simulation {
 
     /** Creates the groups, schedules the actions, and returns the delay of the last one. */
     private static long play(World world, List<Action> actions) {
+        // An older agent has never known what later releases report, so that action takes effect before the first boot.
+        actions.stream()
+                .filter(action -> action.kind() == Action.Kind.OLDER_AGENT)
+                .forEach(action -> perform(world, action));
         world.nodes.forEach(Node::powerOn);
         for (Group group : world.groups) {
             group.mirror.tick();
