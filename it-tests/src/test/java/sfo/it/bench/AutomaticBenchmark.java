@@ -86,8 +86,7 @@ final class AutomaticBenchmark {
             powerCut(leased + ", tie-breaker", bench.spec().withTiebreaker().group("--lease 2"), true, "a");
             powerCut(stall + "on, tie-breaker", bench.spec().withTiebreaker().group("--lease 2"), true, "b");
         });
-        OtherProduct.KEEPALIVED.measure(bench, 1);
-        OtherProduct.PACEMAKER.measure(bench, 100, fenced, leased);
+        Keepalived.measure(bench);
     }
 
     private void powerCut(String name, ClusterSpec spec, boolean automatic, String victim) {

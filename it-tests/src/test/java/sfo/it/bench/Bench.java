@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import sfo.it.bench.pacemaker.Comparison;
 import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.Need;
 import sfo.it.cluster.Shell;
@@ -51,6 +52,16 @@ public final class Bench implements Callable<Integer> {
     private @Nullable Path json;
 
     @Option(
+            names = "--pacemaker",
+            arity = "0..1",
+            split = ",",
+            paramLabel = "PART",
+            fallbackValue = "outages,stock,recovery,workloads",
+            description =
+                    "instead: a comparison with Pacemaker and DRBD on equal machines: ${COMPLETION-CANDIDATES}; all by default")
+    private Set<Comparison.Part> pacemaker = EnumSet.noneOf(Comparison.Part.class);
+
+    @Option(
             names = "--applications",
             description =
                     "instead: the waits and errors of real programs on kernel NFS, SMB and iSCSI clients, in faults and routine work")
@@ -75,7 +86,7 @@ public final class Bench implements Callable<Integer> {
             paramLabel = "N",
             description =
                     "instead, and always in namespaces: failovers of groups with so many shares, half of them NFS and half"
-                            + " SMB, and a tenth as many disks; beside keepalived at 1, and Pacemaker at 10 and 100, where those are installed")
+                            + " SMB, and a tenth as many disks; beside keepalived at 1, if that is installed")
     private List<Integer> shares = List.of();
 
     @Option(
@@ -94,7 +105,7 @@ public final class Bench implements Callable<Integer> {
     @Option(
             names = "--tunnel",
             description =
-                    "for --clients --engine drbd: encrypt the groups' DRBD with WireGuard; the baseline stays unencrypted")
+                    "for --pacemaker workloads: encrypt the groups' DRBD with WireGuard; the baseline stays unencrypted")
     private boolean tunnel;
 
     @Option(
@@ -152,7 +163,7 @@ public final class Bench implements Callable<Integer> {
     @Option(
             names = "--automatic",
             description =
-                    "instead, and always in namespaces: power cut to first I/O with automatic failover, beside keepalived and Pacemaker with 100 resources; needs fence_dummy")
+                    "instead, and always in namespaces: power cut to first I/O with automatic failover, beside keepalived; needs fence_dummy")
     private boolean automatic;
 
     @Option(
@@ -235,8 +246,8 @@ public final class Bench implements Callable<Integer> {
         if (btrfs && !clients) {
             return Optional.of("--btrfs: expected together with --clients");
         }
-        if (tunnel && !(clients && engine.equals(Optional.of(Engine.DRBD)))) {
-            return Optional.of("--tunnel: expected together with --clients --engine drbd");
+        if (tunnel && !pacemaker.contains(Comparison.Part.workloads)) {
+            return Optional.of("--tunnel: expected together with --pacemaker workloads");
         }
         if (!clients && workloads.isPresent()) {
             return Optional.of("--workloads: expected together with --clients");
@@ -250,6 +261,7 @@ public final class Bench implements Callable<Integer> {
             return Optional.of("--applications and --clients: expected without --mode embedded and --shares");
         }
         long benchmarks = Stream.of(
+                        !pacemaker.isEmpty(),
                         applications,
                         disks,
                         clients,
@@ -288,13 +300,15 @@ public final class Bench implements Callable<Integer> {
     }
 
     private void measure(Benchmark bench) throws IOException {
-        if (applications) {
+        if (!pacemaker.isEmpty()) {
+            new Comparison(bench).measure(pacemaker, tunnel);
+        } else if (applications) {
             ApplicationBenchmark.measure(
                     bench, engine.orElse(Engine.BUILTIN), events.isEmpty() ? EnumSet.allOf(Disruption.class) : events);
         } else if (disks) {
             DiskBenchmark.measure(bench);
         } else if (clients) {
-            clientBenchmark(bench).measure(tunnel);
+            clientBenchmark(bench).measure();
         } else if (largeCopy) {
             LargeCopyBenchmark.measure(bench);
         } else if (journal) {
@@ -334,7 +348,7 @@ public final class Bench implements Callable<Integer> {
     }
 
     private void report(List<Figure> figures) throws IOException {
-        if (!applications && !clients) {
+        if (!applications && !clients && pacemaker.isEmpty()) {
             String title = journal || load > 0 || !scale.isEmpty() ? "one run" : "median of " + runs();
             System.out.printf("%-52s %9s %-4s %8s %6s%n", title, "", "", disks ? "plain" : "limit", "ratio");
             figures.forEach(figure -> System.out.println(figure.line()));

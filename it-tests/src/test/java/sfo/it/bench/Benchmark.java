@@ -22,7 +22,7 @@ import sfo.testing.SimulatedDisk;
 
 /** What all benchmarks share: the options, the clusters and the figures that have been measured. */
 public final class Benchmark {
-    final int runs;
+    public final int runs;
     final boolean slowDisks;
     private final Map<String, Figure> figures = new LinkedHashMap<>();
 
@@ -95,7 +95,7 @@ public final class Benchmark {
     }
 
     /** @param limit 0 if there is none */
-    void add(String name, String unit, double value, double limit) {
+    public void add(String name, String unit, double value, double limit) {
         List<Double> values =
                 new ArrayList<>(figures.containsKey(name) ? figures.get(name).runs() : List.of());
         values.add(value);

@@ -11,11 +11,10 @@ import sfo.it.bench.ClientWorkload.Action;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.Need;
-import sfo.it.cluster.machine.Tunnels;
 import sfo.protocol.model.Engine;
 import sfo.testing.SimulatedDisk;
 
-/** Everyday work over SMB, NFS and iSCSI, compared with plain servers on a single disk and on hand-configured DRBD. */
+/** Everyday work over SMB, NFS and iSCSI, compared with plain servers on a single disk. */
 final class ClientBenchmark {
     private static final List<String> SIDES = List.of("active", "standby");
 
@@ -55,12 +54,11 @@ final class ClientBenchmark {
         return selected.isEmpty();
     }
 
-    /** @param tunnel whether the groups' DRBD links are encrypted */
-    void measure(boolean tunnel) {
+    void measure() {
         ClusterSpec spec = ClusterSpec.needing(
                         Need.REAL_SERVERS, engine == Engine.DRBD ? Need.OWN_KERNEL : Need.LOCAL_AGENTS)
                 .tools("gcc", "tgtd", "nbdfuse");
-        try (Cluster cluster = (tunnel ? spec.beforeStart(Tunnels::enable) : spec).create()) {
+        try (Cluster cluster = spec.create()) {
             List<Stack> stacks = new ClientStacks(cluster, engine, groups, bench.slowDisks, mebibytes).start();
             stacks.forEach(stack -> prepare(cluster, stack));
             if (bench.slowDisks) {
@@ -72,12 +70,6 @@ final class ClientBenchmark {
             // Check that the replicas are still up to date. Otherwise the figures would not include replication.
             groups.forEach(group -> cluster.home().sfo.must("move " + group + " --dry-run"));
             print(stacks);
-            if (tunnel) {
-                String sent = cluster.home()
-                        .sh("wg show all transfer | awk '{ sent += $4 } END { printf \"%d\", sent / 2^20 }'");
-                System.out.println(
-                        "The tunnel carried " + sent + " MiB. The machines' emulated processor overstates its cost.");
-            }
         }
     }
 
@@ -143,24 +135,22 @@ final class ClientBenchmark {
     }
 
     private void print(List<Stack> stacks) {
-        List<Stack> baselines = stacks.subList(0, stacks.size() - groups.size());
         System.out.println("Medians of " + bench.runs + " rounds: time, ratio to the plain servers,"
-                + (engine == Engine.DRBD ? " ratio to those on manually configured DRBD," : "")
                 + " [flushes per operation, active + standby]");
         for (ClientWorkload workload : selected.stream().flatMap(List::stream).toList()) {
             System.out.printf("%-37s", workload);
-            stacks.forEach(stack -> System.out.print(" | " + cell(workload, stack, baselines)));
+            stacks.forEach(stack -> System.out.print(" | " + cell(workload, stack, stacks.get(0))));
             System.out.println();
         }
     }
 
-    private String cell(ClientWorkload workload, Stack stack, List<Stack> baselines) {
+    private String cell(ClientWorkload workload, Stack stack, Stack plain) {
         Figure time = bench.figure(timeFigure(workload, stack));
         StringBuilder cell = new StringBuilder(String.format(Locale.ROOT, "%s %4.0f ms", stack.name(), time.median()));
-        baselines.stream()
-                .takeWhile(baseline -> !baseline.equals(stack))
-                .map(baseline -> time.medianRatioTo(bench.figure(timeFigure(workload, baseline))))
-                .forEach(ratio -> cell.append(String.format(Locale.ROOT, " %5.2fx", ratio)));
+        if (!stack.equals(plain)) {
+            cell.append(String.format(
+                    Locale.ROOT, " %5.2fx", time.medianRatioTo(bench.figure(timeFigure(workload, plain)))));
+        }
         List<String> flushes = new ArrayList<>();
         for (int side = 0; side < stack.drives().size(); side++) {
             flushes.add(String.format(

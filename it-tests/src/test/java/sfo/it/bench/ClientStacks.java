@@ -12,7 +12,6 @@ import sfo.it.cluster.Node;
 import sfo.it.cluster.Shell;
 import sfo.it.cluster.Unchecked;
 import sfo.it.cluster.Wait;
-import sfo.it.kernel.ManualDrbd;
 import sfo.ops.exec.LoopDevice;
 import sfo.protocol.model.Engine;
 import sfo.protocol.model.IscsiTarget;
@@ -20,7 +19,6 @@ import sfo.protocol.model.IscsiTarget;
 /** Sets up the stacks that {@link ClientBenchmark} compares. All run on one pair, each on disks of its own. */
 final class ClientStacks {
     static final String PLAIN = "plain";
-    static final String MANUAL_DRBD = "manual";
 
     /** The durability modes, each of which is also the name of its group. */
     static final List<String> MODES = List.of("strict", "client");
@@ -65,7 +63,7 @@ final class ClientStacks {
         this.volumeMebibytes = 512 + 4 * lunMebibytes;
     }
 
-    /** Starts the stacks and returns them, baselines first. */
+    /** Starts the stacks and returns them, the plain servers first. */
     List<Stack> start() {
         // Both appliances get a drive, so that later devices have the same names on each.
         Drive single = addDrives(PLAIN).get(0);
@@ -76,14 +74,8 @@ final class ClientStacks {
         }
         List<Stack> stacks = new ArrayList<>();
         PlainServers servers = new PlainServers(a);
-        if (engine == Engine.DRBD) {
-            List<Drive> drives = addDrives(MANUAL_DRBD);
-            ManualDrbd.create(cluster, drives.get(0).device());
-            a.sh("drbdadm primary r0");
-            stacks.add(new Stack(MANUAL_DRBD, a.address(), servers.add(MANUAL_DRBD, "/dev/drbd0"), drives));
-        }
         cluster.start();
-        stacks.add(0, new Stack(PLAIN, a.address(), servers.add(PLAIN, single.device()), List.of(single)));
+        stacks.add(new Stack(PLAIN, a.address(), servers.add(PLAIN, single.device()), List.of(single)));
         groups.forEach(this::createGroup);
         servers.start(lunMebibytes);
         stacks.addAll(groups);

@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
@@ -21,10 +20,6 @@ import sfo.it.cluster.client.Pings;
 /** Manual failovers and moves of a group with many shares, half of them NFS and half SMB. */
 public final class ShareBenchmark {
     private static final int LUN_MEBIBYTES = 16;
-
-    /** The product to compare with, by number of shares. Pacemaker takes minutes with more shares than these. */
-    private static final Map<Integer, OtherProduct> BASELINES =
-            Map.of(1, OtherProduct.KEEPALIVED, 10, OtherProduct.PACEMAKER, 100, OtherProduct.PACEMAKER);
 
     /** Drops tickle ACKs, which are recognized by sequence and acknowledgement numbers of 0. */
     private static final String DROP_TICKLES =
@@ -83,8 +78,8 @@ public final class ShareBenchmark {
             bench.add(name + ": command to first good I/O on the last", "ms", failover.last, 5000);
             bench.add(outage, "ms", failover.outage, 0);
         });
-        if (BASELINES.containsKey(shares)) {
-            BASELINES.get(shares).measure(bench, shares, outage);
+        if (shares == 1) {
+            Keepalived.measure(bench, outage);
         }
     }
 

@@ -67,7 +67,11 @@ public final class KernelClient implements MachineShell {
      * @param options mount options other than the defaults
      */
     public Mount mount(Protocol protocol, String share, String... options) {
-        return new Mount(this, protocol, share, List.of(options));
+        return mount(new Mount.Server(cluster.spec.groupName(), Cluster.ADDRESS), protocol, share, options);
+    }
+
+    public Mount mount(Mount.Server server, Protocol protocol, String share, String... options) {
+        return new Mount(this, server, protocol, share, List.of(options));
     }
 
     @Override

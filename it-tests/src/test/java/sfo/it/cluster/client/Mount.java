@@ -3,7 +3,6 @@ package sfo.it.cluster.client;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import sfo.it.cluster.Cluster;
 import sfo.it.cluster.RunningClient;
 import sfo.ops.exec.Exec;
 import sfo.protocol.model.IscsiTarget;
@@ -28,14 +27,18 @@ public final class Mount {
             echo $device
             """;
 
+    public record Server(String group, String address) {}
+
     final KernelClient client;
     final Protocol protocol;
+    private final Server server;
     private final String share;
     private final List<String> options;
     private final String path;
 
-    Mount(KernelClient client, Protocol protocol, String share, List<String> options) {
+    Mount(KernelClient client, Server server, Protocol protocol, String share, List<String> options) {
         this.client = client;
+        this.server = server;
         this.protocol = protocol;
         this.share = share;
         this.options = options;
@@ -89,10 +92,10 @@ public final class Mount {
         List<String> all = new ArrayList<>(options);
         all.addAll(moreOptions);
         String source = switch (protocol) {
-            case NFS3 -> "-t nfs -o vers=3 " + Cluster.ADDRESS + ":/" + share;
-            case NFS4 -> "-t nfs -o vers=4.2 " + Cluster.ADDRESS + ":/" + share;
+            case NFS3 -> "-t nfs -o vers=3 " + server.address() + ":/" + share;
+            case NFS4 -> "-t nfs -o vers=4.2 " + server.address() + ":/" + share;
             case SMB ->
-                "-t cifs //" + Cluster.ADDRESS + "/" + share
+                "-t cifs //" + server.address() + "/" + share
                         + (namesUser() ? "" : " -o username=visitor,password=none");
             case ISCSI -> "-t ext4 " + logIn();
         };
@@ -105,8 +108,8 @@ public final class Mount {
     }
 
     private String logIn() {
-        String target = IscsiTarget.iqn(client.cluster.spec.groupName(), share);
-        return client.output("sh", "-ec", LOG_IN, target, Cluster.ADDRESS).strip();
+        String target = IscsiTarget.iqn(server.group(), share);
+        return client.output("sh", "-ec", LOG_IN, target, server.address()).strip();
     }
 
     @Override

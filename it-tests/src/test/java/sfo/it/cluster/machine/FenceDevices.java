@@ -17,13 +17,21 @@ public final class FenceDevices {
 
     /** Call before the first boot. The devices work until the scenario ends. */
     public static void install(Cluster cluster) {
+        installSwitches(cluster);
+        for (Node member : cluster.members()) {
+            // fence_dummy reports success after power_wait. By then, the power has been cut.
+            String device =
+                    "agent = fence_dummy, options { status_file = \"" + stateFile(member) + "\", power_wait = 2 }";
+            cluster.members().forEach(peer -> peer.addFence(member, device));
+        }
+    }
+
+    /** Cuts a member's power when "off" is written to the file {@code power} in its home. The agents are not told. */
+    public static void installSwitches(Cluster cluster) {
         for (Node member : cluster.members()) {
             Path state = stateFile(member);
             Unchecked.run(() -> Files.writeString(state, "on"));
             MachineNode.of(member).atBoot("printf on >'" + state + "'");
-            // fence_dummy reports success after power_wait. By then, the power has been cut.
-            String device = "agent = fence_dummy, options { status_file = \"" + state + "\", power_wait = 2 }";
-            cluster.members().forEach(peer -> peer.addFence(member, device));
             cluster.closeAtEnd(cutPowerWhenSwitchedOff(member));
         }
     }
