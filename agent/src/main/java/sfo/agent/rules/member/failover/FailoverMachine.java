@@ -54,6 +54,9 @@ public final class FailoverMachine {
     /** The delay before the saga is prepared. Starting earlier would hold up the liveness probes. */
     private static final Duration PREPARE_DELAY = Duration.ofMillis(100);
 
+    /** How long before the lease expires the saga inspects the resources for its checkpoint. */
+    private static final Duration PREPARE_LEAD = Duration.ofMillis(1_200);
+
     /** The voters get this long to answer, even if slow pre-flight checks have used up the failover's time limit. */
     private static final Duration LEAST_VOTING_TIME = Duration.ofSeconds(3);
 
@@ -370,7 +373,7 @@ public final class FailoverMachine {
         } else if (!remaining.isZero() && hasResponded(takeover)) {
             operation.finish(FailoverRefusals.stillResponding(assessment));
         } else if (!remaining.isZero()) {
-            operation.enter(new FailoverState.AwaitingLease(takeover));
+            operation.enter(new FailoverState.AwaitingLease(takeover, prepareIfDue(takeover, remaining)));
             operation.showRunning("lease", "Wait for the lease to expire", (remaining.toSeconds() + 1) + " s left");
         } else if (!isOverridden() && TiebreakerRules.isRequired(assessment.group())) {
             breakTie(takeover);
@@ -384,6 +387,16 @@ public final class FailoverMachine {
             operation.enter(new FailoverState.Voting(takeover, ballot, context.deadline(LEAST_VOTING_TIME)));
             requestVotes();
         }
+    }
+
+    /** Returns whether the saga has been prepared. What it inspected during the pre-flight checks is too old by now. */
+    private boolean prepareIfDue(FailoverState.Takeover takeover, Duration remaining) {
+        Optional<FailoverState.AwaitingLease> waiting = operation.stage(FailoverState.AwaitingLease.class);
+        boolean due = waiting.isPresent() && remaining.compareTo(PREPARE_LEAD) <= 0;
+        if (due && !waiting.get().prepared()) {
+            sagas.prepare(plan(takeover), takeover.claim(), Duration.ZERO);
+        }
+        return due;
     }
 
     // --- Handlers for the BreakingTie state

@@ -28,8 +28,12 @@ public sealed interface FailoverState extends Stage {
      */
     record Reassessing(boolean off) implements FailoverState {}
 
-    /** The failed appliance's lease has not expired yet. */
-    record AwaitingLease(Takeover takeover) implements FailoverState {}
+    /**
+     * The failed appliance's lease has not expired yet.
+     *
+     * @param prepared whether the saga has inspected the resources for the end of this wait
+     */
+    record AwaitingLease(Takeover takeover, boolean prepared) implements FailoverState {}
 
     /** Waiting for the tie-breaker, which replaces the vote in a pair. */
     record BreakingTie(Takeover takeover) implements FailoverState {}

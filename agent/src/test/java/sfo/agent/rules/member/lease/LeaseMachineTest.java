@@ -29,6 +29,7 @@ import sfo.agent.rules.member.core.Member;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.election.Vote;
+import sfo.agent.rules.saga.SagaRequest;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.events.GroupEvent;
@@ -219,6 +220,19 @@ class LeaseMachineTest {
                 .as("the proposal is repeated, not abandoned")
                 .anyMatch(act -> act instanceof MemberEffect.Send s && s.message() instanceof GroupMessage.Propose)
                 .noneMatch(MemberEffect.Reply.class::isInstance);
+    }
+
+    @Test
+    void preparesTheSagaOnceShortlyBeforeTheLeaseExpires() {
+        OneMember b = OneMember.of("b", LEASED, A1).stored(n -> new GroupEvent.Leased(n, A1, NOON));
+        b.at(1_000).wants(OneMember.failover()).proved(OneMember.failover(), "a");
+        assertThat(b.at(4_000).tick().orders()).isEmpty();
+        assertThat(b.at(5_500).tick().orders())
+                .extracting(MemberEffect.Saga::order)
+                .singleElement()
+                .isInstanceOf(SagaRequest.Prepare.class);
+        assertThat(b.at(6_000).tick().orders()).isEmpty();
+        assertThat(b.at(6_500).tick().opened().order().claim().appliance()).isEqualTo("b");
     }
 
     @Test
