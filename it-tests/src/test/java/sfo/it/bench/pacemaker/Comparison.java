@@ -23,6 +23,9 @@ public final class Comparison {
     static final String OURS = "sfo";
     static final String TUNED = "tuned";
 
+    /** A round of a workload takes seconds, and varies more than an outage. */
+    private static final int WORKLOAD_ROUNDS_PER_RUN = 10;
+
     public enum Part {
         outages,
         stock,
@@ -51,7 +54,7 @@ public final class Comparison {
                 inTurns(List.of(OURS, TUNED), 10, Turn::recovery);
             }
             if (parts.contains(Part.workloads)) {
-                Workloads.measure(this, tunnel);
+                Workloads.measure(this, tunnel, WORKLOAD_ROUNDS_PER_RUN * bench.runs);
             }
         } finally {
             System.out.println("Medians, and ratios to the tuned Pacemaker with their 95% intervals:");

@@ -25,7 +25,6 @@ final class Workloads {
     static final String WRITE = "dd if=/dev/zero of=large bs=1M count=32 conv=fsync";
     private static final List<String> MODES = List.of("client", "strict");
     private static final int LEAST_ROUNDS = 6;
-    private static final int MOST_ROUNDS = 40;
 
     private record Step(String name, String script) {}
 
@@ -40,19 +39,21 @@ final class Workloads {
 
     private final Comparison comparison;
     private final KernelClient client;
+    private final int mostRounds;
 
-    private Workloads(Comparison comparison, KernelClient client) {
+    private Workloads(Comparison comparison, KernelClient client, int mostRounds) {
+        this.mostRounds = mostRounds;
         this.comparison = comparison;
         this.client = client;
     }
 
     /** @param tunnel whether the product's DRBD links are encrypted */
-    static void measure(Comparison comparison, boolean tunnel) {
+    static void measure(Comparison comparison, boolean tunnel, int mostRounds) {
         ClusterSpec spec = Contender.machines(Turn.DISK_MEBIBYTES);
         try (Cluster cluster = (tunnel ? spec.beforeStart(Tunnels::enable) : spec).create()) {
             setUp(cluster);
             // An even number keeps the client off the active machine's processor.
-            Workloads workloads = new Workloads(comparison, KernelClient.boot(cluster, 2));
+            Workloads workloads = new Workloads(comparison, KernelClient.boot(cluster, 2), mostRounds);
             for (List<Step> series : List.of(LARGE, SMALL)) {
                 workloads.repeat(Protocol.NFS4, "export", series);
                 workloads.repeat(Protocol.SMB, "docs", series);
@@ -92,7 +93,7 @@ final class Workloads {
         Map<String, Mount> mounts = new TreeMap<>(Map.of(Comparison.TUNED, client.mount(protocol, share)));
         MODES.forEach(mode -> mounts.put(mode, client.mount(new Mount.Server(mode, address(mode)), protocol, share)));
         List<String> order = new ArrayList<>(mounts.keySet());
-        for (int round = 0; round <= LEAST_ROUNDS || (round <= MOST_ROUNDS && !isPrecise(protocol, series)); round++) {
+        for (int round = 0; round <= mostRounds && (round <= LEAST_ROUNDS || !isPrecise(protocol, series)); round++) {
             Collections.rotate(order, 1);
             for (String side : order) {
                 for (Step step : series) {
