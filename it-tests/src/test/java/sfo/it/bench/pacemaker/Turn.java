@@ -66,7 +66,11 @@ final class Turn {
         observe("failback", active -> contender.failBack(active, cluster.peerOf(active)));
         observe("power cut", Fault.POWER_CUT);
         observe("isolation", Fault.ISOLATED);
-        observe("hung iSCSI server", active -> Fault.ISCSI_SERVER_HUNG.inject(cluster, active));
+        observe("hung iSCSI server", active -> {
+            Fault.ISCSI_SERVER_HUNG.inject(cluster, active);
+            // The repair can stall the other protocols too, so the last wait for them must begin after it.
+            applications.awaitChanges();
+        });
         observe("dead disk", Fault.DISK_DEAD);
         List<String> lost = programs.values().stream()
                 .flatMap(List::stream)
