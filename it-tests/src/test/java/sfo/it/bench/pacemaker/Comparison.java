@@ -89,12 +89,11 @@ public final class Comparison {
 
     /** Empty for the baseline itself, and for counts that may be zero. */
     Optional<Ratio> ratio(String measure, String side) {
-        Map<String, List<Double>> sides = measures.get(measure);
+        Map<String, List<Double>> sides = measures.getOrDefault(measure, Map.of());
+        List<Double> values = sides.getOrDefault(side, List.of());
         return Optional.ofNullable(sides.get(TUNED))
-                .filter(baseline -> !side.equals(TUNED)
-                        && !baseline.contains(0.0)
-                        && !sides.get(side).contains(0.0))
-                .map(baseline -> Ratio.of(sides.get(side), baseline));
+                .filter(baseline -> !side.equals(TUNED) && !baseline.contains(0.0) && !values.contains(0.0))
+                .map(baseline -> Ratio.of(values, baseline));
     }
 
     private void print(String measure, Map<String, List<Double>> sides) {

@@ -9,7 +9,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.function.DoubleSupplier;
 import java.util.function.ObjDoubleConsumer;
 import java.util.stream.Stream;
 import sfo.it.bench.Benchmark;
@@ -138,15 +137,19 @@ final class Turn {
         member.output("perl", "-e", AWAIT_MIRROR, state);
     }
 
+    /** Returns the seconds that a large write takes. */
+    private double write(Mount mount) {
+        return Workloads.seconds(client, mount, Workloads.WRITE);
+    }
+
     /** Times the return of a member that lost its power while it served, from the end of its boot. */
     void recovery() {
         Node active = repair();
         Node survivor = cluster.peerOf(active);
         Mount mount = client.mount(Protocol.NFS4, "export");
-        DoubleSupplier write = () -> Workloads.seconds(client, mount, Workloads.WRITE);
-        write.getAsDouble();
+        write(mount);
         active.cutPower();
-        write.getAsDouble();
+        write(mount);
         active.boot();
         results.accept(
                 mebibytes + " MiB, s until both copies are current",
@@ -160,10 +163,10 @@ final class Turn {
             awaitMirror(survivor, "cs:Verify");
             List<Double> during = new ArrayList<>();
             while (during.size() < 8 && survivor.succeeds("grep -q cs:Verify /proc/drbd")) {
-                during.add(write.getAsDouble());
+                during.add(write(mount));
             }
             repair();
-            List<Double> after = during.stream().map(any -> write.getAsDouble()).toList();
+            List<Double> after = during.stream().map(any -> write(mount)).toList();
             results.accept(
                     "speed during the full comparison, of normal",
                     Ratio.of(after, during).mean());

@@ -1,5 +1,6 @@
 package sfo.it.bench.pacemaker;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -79,7 +80,7 @@ final class Workloads {
                     "group create %s --member a --member b --home a --nic a=eth0 --nic b=eth0 --witness w --lease 5 --address %s/24 --gateway 10.77.0.254 -y"
                             .formatted(mode, address(mode)));
             a.sfo.must("group set " + mode + " -y --durability " + mode);
-            new Product(cluster).createStorage(mode, disks.get(mode));
+            new Product(cluster).createStorage(mode, requireNonNull(disks.get(mode)));
         }
         MODES.forEach(mode -> a.sfo.awaitDryRun("move " + mode));
     }
@@ -97,7 +98,7 @@ final class Workloads {
             Collections.rotate(order, 1);
             for (String side : order) {
                 for (Step step : series) {
-                    double seconds = seconds(client, mounts.get(side), step.script());
+                    double seconds = seconds(client, requireNonNull(mounts.get(side)), step.script());
                     if (round > 0) {
                         comparison.add(name(protocol, step), side, seconds);
                     }
