@@ -497,8 +497,8 @@ final class Participant {
 
     /** A heartbeat that arrives after a later one is ignored, and is no sign of steady contact. */
     private boolean isOvertaken(GroupMessage message) {
-        return message instanceof Beat
-                && !message.equals(memory.liveness().heartbeats().get(message.from()));
+        Beat latest = memory.liveness().heartbeats().get(message.from());
+        return message instanceof Beat beat && latest != null && !beat.mark().equals(latest.mark());
     }
 
     /** Whether this member could win the tie-breaker now. Lost heartbeats can spend a token. */
