@@ -18,14 +18,14 @@ import sfo.testing.LongTest;
 @LongTest
 class KernelContractsIT extends Scenario {
     private static final List<String> TESTS = Machines.ZFS.isPresent()
-            ? List.of("volume.snapshot.ZfsSnapshotsTest")
+            ? List.of("volume.sendreceive.ZfsSnapshotsTest")
             : List.of(
                     "volume.drbd.DrbdPrimaryTest",
                     "share.nfs.KernelNfsServerTest",
                     "share.nfs.KernelNfsImportTest",
                     "share.nfs.KernelNfsLeaseTest",
                     "iscsi.KernelIscsiServerTest",
-                    "restore.ReplacedLioLunTest");
+                    "replaced.ReplacedLioLunTest");
 
     @Test
     void allRunAndPass() {
