@@ -266,8 +266,6 @@ class RestoredMachineIT extends Scenario {
     /** The restored appliance knows nothing newer, and its own writes soon take its progress past the replica's. */
     private void serveOldDataAlone(Node active, String lostLetter) {
         Node standby = cluster.peerOf(active);
-        // For a few seconds after going back in time, the stored record is still that of the newer data.
-        writeOn(active, active);
         Backup backup = new Backup(active);
         writeLetter(active, standby, lostLetter);
         long newest = storedIndex(standby);

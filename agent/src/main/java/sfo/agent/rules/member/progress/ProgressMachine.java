@@ -329,9 +329,17 @@ public final class ProgressMachine {
         if (repeats || (changed && !each(copies, Copy::facts).equals(each(before, Copy::facts)))) {
             context.emit(new MemberEffect.PublishCopies(each(copies, Copy::facts)));
         }
-        if (repeats || changed || context.isPast(storeAt)) {
+        if (changed || isStoreDue()) {
             store();
         }
+    }
+
+    /** A lower record is due at once. After a power cut, the stored one would make the served data look outdated. */
+    private boolean isStoreDue() {
+        return repeats
+                || context.isPast(storeAt)
+                || stored.known().volumes().entrySet().stream()
+                        .anyMatch(last -> !record(last.getKey()).includes(last.getValue()));
     }
 
     /** Stores a new branch point or a promotion at once, because the disk no longer shows them once it has been written. */
@@ -340,7 +348,7 @@ public final class ProgressMachine {
         Function<CopyHistory, List<?>> urgent = history -> List.of(history.branch(), history.asPrimary());
         boolean branched = !each(next.copies(), urgent).equals(each(stored.copies(), urgent));
         boolean loaded = context.exists() || context.journal().destroyed();
-        if (loaded && (branched || repeats || context.isPast(storeAt))) {
+        if (loaded && (branched || isStoreDue())) {
             if (repeats || !next.equals(stored)) {
                 context.emit(new MemberEffect.StoreProgress(next));
             }

@@ -128,6 +128,17 @@ class ProgressMachineTest {
     }
 
     @Test
+    void theOwnerStoresAtOnceThatItHasGoneBackInTime() {
+        restoreOwner(100);
+        resume(true, 100);
+        a.ended(a.opened().saga(), Kind.RESUME, "a", Outcome.DONE, "");
+        a.at(a.millis + 3_000).tick();
+        a.on(new Input.HealthChecked(a.state.servingSaga(), List.of(), Map.of("tank", at(101))));
+        assertThat(a.effects(MemberEffect.StoreProgress.class)).hasSize(1);
+        assertThat(stored(a).known().volumes()).containsEntry("tank", at(101));
+    }
+
+    @Test
     void aResumeNoticesThatTheNewestDiskWasPutBack() {
         restoreOwner(100);
         assertThat(resume(false, 200).opened().order().kind()).isEqualTo(Kind.RESUME);
