@@ -101,7 +101,8 @@ public final class VoteRules {
     /** @param voter an appliance that knows less than it once had stored */
     public static Reason forgotten(String group, String candidate, String voter) {
         return ReasonCode.MIRROR_BEHIND.lossy(
-                voter + " seems to have been restored from a backup, so it cannot confirm that the replicas on "
+                voter
+                        + " seems to have been restored from a backup or downgraded, so it cannot confirm that the replicas on "
                         + candidate + " have every acknowledged write",
                 OutdatedCopies.remedyOnStandby(group));
     }
