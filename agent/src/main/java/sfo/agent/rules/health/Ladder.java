@@ -15,8 +15,10 @@ public final class Ladder {
     public static final int MOST_REPAIRS = 3;
     /** Repairs of one resource count against the limit for this long. */
     public static final Duration REPAIR_WINDOW = Duration.ofMinutes(5);
-    /** A hang is reported after about 8 s. Nothing is killed until it has lasted this much longer. */
+    /** A hang is reported after about 8 s. Storage is not given up until it has lasted this much longer. */
     public static final Duration HANG_GRACE = Duration.ofSeconds(17);
+    /** Shorter, because a server's hang counts only while its volumes work, and its restart needs no resync. */
+    public static final Duration SERVER_HANG_GRACE = Duration.ofSeconds(12);
     /**
      * How long to wait before acting on a link fault. A link may flap, and when a switch fails, the members' links do
      * not go down at the same instant.
@@ -60,7 +62,7 @@ public final class Ladder {
 
     private static Duration grace(Fault fault) {
         if (fault.hangs()) {
-            return HANG_GRACE;
+            return fault.kind() == Fault.Kind.SERVER ? SERVER_HANG_GRACE : HANG_GRACE;
         }
         return fault.kind() == Fault.Kind.LINK ? LINK_GRACE : Duration.ZERO;
     }

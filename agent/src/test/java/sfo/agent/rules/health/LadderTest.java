@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import sfo.agent.rules.health.Ladder.Rung;
 import sfo.protocol.json.Json;
@@ -24,11 +25,11 @@ class LadderTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"DISK", "DAEMON", "SERVER"})
-    void waitsBeforeItTakesAHangForAFailure(Kind kind) {
+    @CsvSource({"DISK, PT17S", "DAEMON, PT17S", "SERVER, PT12S"})
+    void waitsBeforeItTakesAHangForAFailure(Kind kind, Duration grace) {
         Fault fault = kind.hangs("x", "");
-        assertThat(Ladder.rung(fault, Ladder.HANG_GRACE.minusMillis(1), 0)).isEqualTo(Rung.WAIT);
-        assertThat(Ladder.rung(fault, Ladder.HANG_GRACE, 0)).isIn(Rung.REPAIR, Rung.HAND_OVER);
+        assertThat(Ladder.rung(fault, grace.minusMillis(1), 0)).isEqualTo(Rung.WAIT);
+        assertThat(Ladder.rung(fault, grace, 0)).isIn(Rung.REPAIR, Rung.HAND_OVER);
     }
 
     @Test
