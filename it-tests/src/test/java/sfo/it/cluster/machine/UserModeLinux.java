@@ -67,7 +67,9 @@ public class UserModeLinux implements Shell, AutoCloseable {
             export TMPDIR="$home/memory"
             mount --mkdir -t tmpfs none "$TMPDIR"
             "$@" &
-            wait $!
+            kernel=$!
+            perl "$home/repeat-timer.pl" $kernel &
+            wait $kernel
             """;
 
     /** More kernel arguments for the next boot, such as {@code ubd0=FILE}. */
@@ -89,7 +91,7 @@ public class UserModeLinux implements Shell, AutoCloseable {
         this.number = number;
         this.mebibytes = mebibytes;
         Path home = Unchecked.get(() -> Files.createDirectories(cluster.folder().resolve(name)));
-        for (String script : List.of("init.sh", "remote.pl", "repeat-interrupts.pl")) {
+        for (String script : List.of("init.sh", "remote.pl", "repeat-interrupts.pl", "repeat-timer.pl")) {
             Unchecked.run(() -> {
                 try (InputStream in = UserModeLinux.class.getResourceAsStream(script)) {
                     Files.copy(in, home.resolve(script), StandardCopyOption.REPLACE_EXISTING);
