@@ -44,7 +44,7 @@ public record Memory(
     public static Memory fresh(StoredProgress progress, long nanos) {
         return new Memory(
                 LivenessMemory.EMPTY,
-                ReplicaMemory.EMPTY,
+                ReplicaMemory.fresh(nanos),
                 ProgressMemory.fresh(progress, nanos),
                 VoteMemory.EMPTY,
                 LeaseMemory.fresh(nanos),

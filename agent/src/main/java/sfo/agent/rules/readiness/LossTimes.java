@@ -15,11 +15,14 @@ import sfo.protocol.model.Timings;
  *
  * @param nanos maps the wall-clock time of each loss to the same moment on the monotonic clock
  * @param beforeBoot whether a loss dates from an earlier boot
+ * @param startedAt when this agent started, by the monotonic clock
  */
-public record LossTimes(Map<Instant, Long> nanos, boolean beforeBoot) {
-    public static final LossTimes NONE = new LossTimes(Map.of(), false);
-
+public record LossTimes(Map<Instant, Long> nanos, boolean beforeBoot, long startedAt) {
     private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(500);
+
+    public static LossTimes fresh(long startedAt) {
+        return new LossTimes(Map.of(), false, startedAt);
+    }
 
     /** The losses in {@code mirrors}. Those that are already known keep their monotonic time. */
     public LossTimes updated(Collection<MirrorState> mirrors, Instant wall, long now) {
@@ -34,7 +37,7 @@ public record LossTimes(Map<Instant, Long> nanos, boolean beforeBoot) {
                 });
             }
         }
-        return new LossTimes(Map.copyOf(next), earlier);
+        return new LossTimes(Map.copyOf(next), earlier, startedAt);
     }
 
     /**
@@ -51,8 +54,18 @@ public record LossTimes(Map<Instant, Long> nanos, boolean beforeBoot) {
                 });
     }
 
+    /**
+     * Whether a probe that began at {@code probedAt} would vouch for a loss from before this agent started. It must not,
+     * because the previous agent may have announced a shutdown, after which the primary holds no writes back.
+     */
+    public boolean wouldVouchForEarlierAgent(Instant probedAt) {
+        return nanos.entrySet().stream()
+                .anyMatch(loss -> loss.getValue() - startedAt < 0
+                        && !probedAt.isAfter(loss.getKey().plus(Timings.PROOF_WINDOW)));
+    }
+
     /** Whether the loss times in freshly read mirror states can be compared with the probe's time. */
     public static boolean areTrustworthy(Collection<MirrorState> mirrors, Instant probedAt, Instant wall) {
-        return NONE.updated(mirrors, wall, 0).areTrustworthy(probedAt, wall, 0);
+        return fresh(0).updated(mirrors, wall, 0).areTrustworthy(probedAt, wall, 0);
     }
 }

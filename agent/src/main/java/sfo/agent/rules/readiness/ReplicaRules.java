@@ -135,7 +135,8 @@ public final class ReplicaRules {
      */
     public static Reason lossTimeUnknown(String group, String from) {
         return ReasonCode.MIRROR_BEHIND.lossy(
-                "this appliance was rebooted or its clock was set back after replication stopped, so there is no proof that "
+                "this appliance was rebooted, its agent was restarted or its clock was set back after replication stopped,"
+                        + " so there is no proof that "
                         + from + " stopped at the same time",
                 "to fail over with the local data, run: sfo failover " + group + " --accept-loss");
     }

@@ -14,6 +14,7 @@ import sfo.agent.rules.group.TiebreakerRules;
 import sfo.agent.rules.group.VoterRules;
 import sfo.agent.rules.health.OutdatedCopies;
 import sfo.agent.rules.member.core.Assessment;
+import sfo.agent.rules.member.core.CurrentOperation;
 import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
@@ -309,7 +310,10 @@ public final class Preflight {
             ReplicaRules.superseded(assessment.group(), context.claim(), replicas.states())
                     .ifPresent(found::add);
         }
-        if (!replicas.areLossTimesTrustworthy(context.now().wall())
+        CurrentOperation operation = context.operation();
+        Instant began =
+                operation.isEmpty() ? context.now().wall() : operation.get().waitingSinceWall();
+        if (!replicas.areLossTimesTrustworthySince(began)
                 && (liveness.state(from) != PeerState.DOWN
                         || context.journal().replicas().enforced())
                 && !ReasonCode.MIRROR_BEHIND.isIn(found)) {

@@ -63,9 +63,17 @@ public final class LocalReplicas {
                 .orElse(0);
     }
 
-    public boolean areLossTimesTrustworthy(Instant probedAt) {
-        return memory.lossTimes()
-                .areTrustworthy(probedAt, context.now().wall(), context.now().nanos());
+    private boolean areLossTimesTrustworthy(Instant probedAt) {
+        LossTimes losses = memory.lossTimes();
+        return losses.areTrustworthy(
+                        probedAt, context.now().wall(), context.now().nanos())
+                && !losses.wouldVouchForEarlierAgent(probedAt);
+    }
+
+    /** Whether the loss times can be compared with a probe that began between {@code earliest} and now. */
+    public boolean areLossTimesTrustworthySince(Instant earliest) {
+        return areLossTimesTrustworthy(context.now().wall())
+                && !memory.lossTimes().wouldVouchForEarlierAgent(earliest);
     }
 
     /**

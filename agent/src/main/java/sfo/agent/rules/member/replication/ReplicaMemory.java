@@ -12,7 +12,9 @@ import sfo.protocol.model.MirrorState;
  * @param stopping mirrors to stop once the standby has been told
  */
 public record ReplicaMemory(List<MirrorState> states, LossTimes lossTimes, List<Stopping> stopping) {
-    public static final ReplicaMemory EMPTY = new ReplicaMemory(List.of(), LossTimes.NONE, List.of());
+    public static ReplicaMemory fresh(long nanos) {
+        return new ReplicaMemory(List.of(), LossTimes.fresh(nanos), List.of());
+    }
 
     /**
      * @param since when the stop was first announced, by the monotonic clock

@@ -36,7 +36,7 @@ class ElectionMachineTest {
         LeaseMachine lease = new LeaseMachine(
                 context, voter.memory.lease(), liveness, new Extensions(context, voter.memory.extensions(), liveness));
         ReplicaVote vote = new ReplicaVote(
-                context, VoteMemory.EMPTY, liveness, new LocalReplicas(context, ReplicaMemory.EMPTY, liveness));
+                context, VoteMemory.EMPTY, liveness, new LocalReplicas(context, ReplicaMemory.fresh(0), liveness));
         return new ElectionMachine(
                         context, ElectionMemory.EMPTY, liveness, lease, new Claims(context, liveness, vote, lease))
                 .vote(new GroupMessage.Propose("c", "files", claim, version, "run:" + markMillis * 1_000_000));

@@ -350,6 +350,22 @@ class FailoverMachineTest {
                 .isEqualTo("b");
     }
 
+    /** The previous agent may have asked the primary to end the link, which then wrote alone at once. */
+    @Test
+    void takesNoProofForALinkThatEndedBeforeTheAgentStarted() {
+        OneMember b = b();
+        Input lost = new Input.Mirrors(List.of(new MirrorState(
+                "files", "tank", MirrorState.Role.SECONDARY, A1, Sync.LOST, Optional.of(b.wall()), 0, "link", "")));
+        b.at(1_000).restarted().on(lost);
+        b.at(2_000).on(new Input.Probed("a", true, b.wall()));
+        assertThat(b.state.deaths()).isEmpty();
+
+        b.at(2_900).wants(OneMember.failover());
+        assertThat(b.at(3_500).proved(OneMember.failover(), "a").answer().reasons())
+                .extracting(Reason::code)
+                .containsExactly("MIRROR-BEHIND");
+    }
+
     @Test
     void discardsRecordedDeathAfterLaterResponse() {
         OneMember b = b().at(1_000);
