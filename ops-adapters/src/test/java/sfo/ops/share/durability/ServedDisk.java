@@ -28,6 +28,13 @@ import sfo.testing.SimulatedDisk;
 
 /** Real servers on a disk that counts flushes, and forgets unflushed writes. */
 abstract class ServedDisk extends Sandbox {
+    /**
+     * Mount options against flushes that no client has caused, which would hide a missing flush and disturb the counts.
+     * They come from periodic commits, and from ext4 when it initializes its inode tables in the background.
+     */
+    private static final Map<String, String> QUIET =
+            Map.of("ext4", ",commit=300,noinit_itable", "btrfs", ",commit=300", "xfs", "");
+
     final ServerHost host = new ServerHost(this, "smbd", "smbcacls", "ganesha.nfsd", "nfs-cat", "tgtd", "qemu-io");
     final SimulatedDisk disk = simulatedDisk(320L << 20);
 
@@ -51,8 +58,7 @@ abstract class ServedDisk extends Sandbox {
         } else {
             var device = disk.attachDevice(argv -> argv);
             mkfs(fileSystem, device);
-            // Postpone periodic commits, which would hide a missing flush and disturb the counts.
-            sh("mount -o noatime$1 $0 vol", device, fileSystem.equals("xfs") ? "" : ",commit=300");
+            sh("mount -o noatime$1 $0 vol", device, QUIET.get(fileSystem));
             atEnd(() -> run("umount", "--lazy", host.volume));
             // These modules need extended attributes, so they are not loaded on zfs-fuse.
             options.put("vfs objects", "acl_xattr streams_xattr");
