@@ -215,7 +215,8 @@ class ShareImporterTest {
     }
 
     @Test
-    void parsesThousandsOfExportsAndNoiseQuickly() throws Exception {
+    @Timeout(300)
+    void parsesThousandsOfExportsAndNoise() throws Exception {
         String many = IntStream.range(0, 5000)
                 .mapToObj(i -> "/srv/projects/" + i + " 10.0.0.0/24(rw,sync,no_subtree_check)\n")
                 .collect(Collectors.joining());
