@@ -64,6 +64,12 @@ public record LossTimes(Map<Instant, Long> nanos, boolean beforeBoot, long start
                         && !probedAt.isAfter(loss.getKey().plus(Timings.PROOF_WINDOW)));
     }
 
+    /** Whether a probe that began at {@code probedAt} could vouch for a loss at the moment when this agent started. */
+    public boolean isJustAfterStart(Instant probedAt, Instant wall, long now) {
+        Duration afterStart = Duration.ofNanos(now - startedAt).minus(Duration.between(probedAt, wall));
+        return afterStart.compareTo(Timings.PROOF_WINDOW) <= 0;
+    }
+
     /** Whether the loss times in freshly read mirror states can be compared with the probe's time. */
     public static boolean areTrustworthy(Collection<MirrorState> mirrors, Instant probedAt, Instant wall) {
         return fresh(0).updated(mirrors, wall, 0).areTrustworthy(probedAt, wall, 0);

@@ -85,7 +85,7 @@ class MemberRulesTest {
 
     @Test
     void refusesFailoverWhenPeerRespondsDuringProbe() {
-        Decision begun = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Request("w", failover()));
+        Decision begun = decide(heldBy(A1), OneMember.settledMemory(), 0, new Input.Request("w", failover()));
         Decision heard = decide(heldBy(A1), begun.memory(), 100, new Input.Received(beat(A1)));
         Assessment dead = new Assessment(Sample.group(), "a", List.of(), Optional.empty());
         Decision refused =
@@ -103,7 +103,7 @@ class MemberRulesTest {
 
     @Test
     void storesDeathProvedByFailover() {
-        Decision begun = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Request("w", failover()));
+        Decision begun = decide(heldBy(A1), OneMember.settledMemory(), 0, new Input.Request("w", failover()));
         Assessment dead =
                 new Assessment(Sample.group(), "a", List.of(), Optional.of(new DossierView("a", "DEAD", List.of())));
         Decision claimed =
@@ -113,7 +113,7 @@ class MemberRulesTest {
 
     @Test
     void refusesFailoverWhenAssessmentFails() {
-        Decision begun = decide(heldBy(A1), Memory.fresh(0), 0, new Input.Request("w", failover()));
+        Decision begun = decide(heldBy(A1), OneMember.settledMemory(), 0, new Input.Request("w", failover()));
         Decision failed = decide(
                 heldBy(A1), begun.memory(), 900, new Input.Assessed("w", failover(), Optional.empty(), "ip hangs"));
         assertThat(answer(failed).exit()).isEqualTo(ExitCode.REFUSED);
@@ -135,13 +135,13 @@ class MemberRulesTest {
 
     @Test
     void storesFirstProofOfDeathUnlessPeerRespondedAfterIt() {
-        Decision dead = decide(heldBy(A1), Memory.fresh(0), 500, new Input.Probed("a", true, NOON));
+        Decision dead = decide(heldBy(A1), OneMember.settledMemory(), 500, new Input.Probed("a", true, NOON));
         assertThat(dead.events()).containsExactly(new GroupEvent.LookedAt(3, "a", true, NOON));
         GroupState known = heldBy(A1).apply(dead.events().get(0));
         assertThat(decide(known, dead.memory(), 9_000, new Input.Probed("a", true, NOON.plusSeconds(9)))
                         .events())
                 .isEmpty();
-        Decision heard = decide(heldBy(A1), Memory.fresh(0), 100, new Input.Received(beat(A1)));
+        Decision heard = decide(heldBy(A1), OneMember.settledMemory(), 100, new Input.Received(beat(A1)));
         Decision late = decide(heldBy(A1), heard.memory(), 500, new Input.Probed("a", true, NOON));
         assertThat(late.events()).isEmpty();
         assertThat(late.effects())

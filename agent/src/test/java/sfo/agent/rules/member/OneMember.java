@@ -21,6 +21,7 @@ import sfo.agent.rules.member.core.Moment;
 import sfo.agent.rules.member.core.OperatorRequest;
 import sfo.agent.rules.member.core.Stopping;
 import sfo.agent.rules.member.failover.FailoverState;
+import sfo.agent.rules.member.replication.ReplicaMemory;
 import sfo.agent.rules.readiness.PeerResponse;
 import sfo.agent.rules.saga.AdjustResult;
 import sfo.agent.rules.saga.SagaInput;
@@ -50,7 +51,7 @@ public final class OneMember {
 
     public Member me;
     public GroupState state = GroupState.EMPTY;
-    public Memory memory = Memory.fresh(0);
+    public Memory memory = settledMemory();
     /** The current time. It is both the monotonic clock's reading and the wall clock's offset from noon. */
     public long millis;
 
@@ -65,6 +66,26 @@ public final class OneMember {
 
     public OneMember(String self) {
         me = new Member("files", self, "boot", Optional.empty(), "run:", (group, volume) -> "/srv/" + volume);
+    }
+
+    /** An agent's memory at time 0, except that it takes proofs at once, as if it had started a minute earlier. */
+    public static Memory settledMemory() {
+        Memory fresh = Memory.fresh(0);
+        return new Memory(
+                fresh.liveness(),
+                ReplicaMemory.fresh(Duration.ofMinutes(-1).toNanos()),
+                fresh.progress(),
+                fresh.vote(),
+                fresh.lease(),
+                fresh.extensions(),
+                fresh.tiebreaker(),
+                fresh.health(),
+                fresh.election(),
+                fresh.resume(),
+                fresh.giver(),
+                fresh.receiver(),
+                fresh.definedAt(),
+                fresh.operation());
     }
 
     /** A member that knows the group and its claim. */

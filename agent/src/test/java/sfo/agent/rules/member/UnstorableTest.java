@@ -58,9 +58,9 @@ class UnstorableTest {
     @Test
     void skipsStoringDeathButStoresItsRetraction() {
         Input dead = new Input.Probed("a", true, NOON);
-        assertThat(on(HELD, Memory.fresh(0), 0, false, dead).events()).isEmpty();
+        assertThat(on(HELD, OneMember.settledMemory(), 0, false, dead).events()).isEmpty();
         GroupEvent.LookedAt stored = new GroupEvent.LookedAt(3, "a", true, NOON);
-        assertThat(on(HELD, Memory.fresh(0), 0, true, dead).events()).containsExactly(stored);
+        assertThat(on(HELD, OneMember.settledMemory(), 0, true, dead).events()).containsExactly(stored);
         Input alive = new Input.Probed("a", false, NOON.plusSeconds(1));
         assertThat(on(HELD.apply(stored), Memory.fresh(0), 1_000, false, alive).events())
                 .as("otherwise a stale replica would count as up to date")

@@ -67,13 +67,32 @@ public final class LocalReplicas {
         LossTimes losses = memory.lossTimes();
         return losses.areTrustworthy(
                         probedAt, context.now().wall(), context.now().nanos())
-                && !losses.wouldVouchForEarlierAgent(probedAt);
+                && !mayVouchForEarlierAgent(probedAt);
+    }
+
+    /** Just after this agent started, a replica may not have reported yet that its link had ended before. */
+    private boolean mayVouchForEarlierAgent(Instant probedAt) {
+        LossTimes losses = memory.lossTimes();
+        return losses.wouldVouchForEarlierAgent(probedAt)
+                || (losses.isJustAfterStart(
+                                probedAt, context.now().wall(), context.now().nanos())
+                        && mayHideALoss());
+    }
+
+    /** Whether a replica seems connected or is still unknown, and no heartbeat of its primary confirms the link. */
+    private boolean mayHideALoss() {
+        return context.exists()
+                && !context.ownsClaim()
+                && liveness.heartbeat(context.claim().appliance()).isEmpty()
+                && context.definition().mirroredVolumes().stream()
+                        .anyMatch(volume -> states().stream()
+                                .filter(state -> state.volume().equals(volume.name()))
+                                .allMatch(state -> state.sync() == Sync.REPLICATING));
     }
 
     /** Whether the loss times can be compared with a probe that began between {@code earliest} and now. */
     public boolean areLossTimesTrustworthySince(Instant earliest) {
-        return areLossTimesTrustworthy(context.now().wall())
-                && !memory.lossTimes().wouldVouchForEarlierAgent(earliest);
+        return areLossTimesTrustworthy(context.now().wall()) && !mayVouchForEarlierAgent(earliest);
     }
 
     /**

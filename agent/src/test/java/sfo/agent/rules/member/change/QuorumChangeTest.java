@@ -506,7 +506,7 @@ class QuorumChangeTest {
     @Test
     void abortsFailoverStartedUnderOlderDefinition() {
         GroupState state = heldByA(group(NONE));
-        Decision begun = MemberRules.on(B, state, Memory.fresh(0), at(0), new Input.Request("w", failover()));
+        Decision begun = MemberRules.on(B, state, OneMember.settledMemory(), at(0), new Input.Request("w", failover()));
         GroupDefinition both = group(NONE).towards(witness(0));
         Decision told = MemberRules.on(
                 B,

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.rules.Sample;
 import sfo.agent.rules.Says;
 import sfo.agent.rules.member.OneMember;
@@ -364,6 +365,31 @@ class FailoverMachineTest {
         assertThat(b.at(3_500).proved(OneMember.failover(), "a").answer().reasons())
                 .extracting(Reason::code)
                 .containsExactly("MIRROR-BEHIND");
+    }
+
+    /** The replica may report such a loss later than the new agent's first probe ends. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void takesNoProofJustAfterTheAgentStartedUntilTheReplicaHasReported(boolean seemsConnected) {
+        OneMember b = b().at(1_000).restarted();
+        if (seemsConnected) {
+            b.on(new Input.Mirrors(List.of(new MirrorState(
+                    "files",
+                    "tank",
+                    MirrorState.Role.SECONDARY,
+                    A1,
+                    Sync.REPLICATING,
+                    Optional.empty(),
+                    0,
+                    "link",
+                    ""))));
+        }
+
+        b.at(2_000).on(new Input.Probed("a", true, b.wall()));
+        assertThat(b.state.deaths()).isEmpty();
+
+        b.at(4_100).on(new Input.Probed("a", true, b.wall()));
+        assertThat(b.state.deaths()).containsOnlyKeys("a");
     }
 
     @Test
