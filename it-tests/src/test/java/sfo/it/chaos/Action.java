@@ -31,7 +31,9 @@ enum Action {
     SERVER_KILLED(Scope.ACTIVE, Promise.REPAIRED, 1),
     SERVER_HUNG(Scope.ACTIVE, Promise.REPAIRED, 1),
     VOLUME_FULL(Scope.ACTIVE, Promise.NONE, 1),
-    MOVE(Scope.ACTIVE, Promise.SERVED, 3);
+    MOVE(Scope.ACTIVE, Promise.SERVED, 3),
+    /** Only ever the first fault of an episode, so it has no weight. Later it could erase the only copy of a write. */
+    RESTORED(Scope.ANY, Promise.SERVED, 0);
 
     /** The appliances that can have the fault. */
     enum Scope {

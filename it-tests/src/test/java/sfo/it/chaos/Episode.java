@@ -2,6 +2,7 @@ package sfo.it.chaos;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
@@ -55,7 +56,22 @@ record Episode(int number, List<Injection> injections, boolean brief, List<Repai
         List<Repair> repairs = order.stream()
                 .map(role -> new Repair(role, random.nextInt(2_000)))
                 .toList();
-        return new Episode(number, injections, random.nextInt(3) == 0, repairs);
+        Episode episode = new Episode(number, injections, random.nextInt(3) == 0, repairs);
+        return random.nextInt(6) == 0 ? episode.beginningWithARestore() : episode;
+    }
+
+    /** Replaces the first fault. The restored appliance is started last, as the manual asks. */
+    private Episode beginningWithARestore() {
+        Injection first = injections.get(0);
+        List<Injection> changed = new ArrayList<>(injections);
+        changed.set(0, new Injection(Action.RESTORED, first.role(), first.variant(), first.thenPauseMillis()));
+        return new Episode(
+                number,
+                changed,
+                brief,
+                repairs.stream()
+                        .sorted(Comparator.comparing(repair -> repair.role() == first.role()))
+                        .toList());
     }
 
     /**

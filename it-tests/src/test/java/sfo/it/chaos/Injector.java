@@ -1,5 +1,6 @@
 package sfo.it.chaos;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -59,6 +60,10 @@ final class Injector {
             unlessFenced(node, () -> node.setClock(Duration.ofSeconds(CLOCK_STEPS.get(variant))));
             return;
         }
+        if (action == Action.RESTORED) {
+            restore(node);
+            return;
+        }
         Fault fault = action.fault(variant);
         unlessFenced(node, () -> fault.injectIfPossible(cluster, node));
         if (fault == Fault.FREEZE && !(node instanceof LocalNode)) {
@@ -68,12 +73,29 @@ final class Injector {
         }
     }
 
+    /** Copies the disks of a running appliance, like a backup of a virtual machine. */
+    void backUp(Node node) {
+        node.disks().forEach(disk -> disk.drive().copyFlushed(backupOf(disk)));
+    }
+
+    private static void restore(Node node) {
+        node.cutPower();
+        for (Disk disk : node.disks()) {
+            Shell.LOCAL.output(
+                    "mv", backupOf(disk).toString(), disk.drive().platter().toString());
+        }
+    }
+
+    private static Path backupOf(Disk disk) {
+        return disk.drive().platter().resolveSibling("backup");
+    }
+
     /** Gives the tie-breaker's server the fault that is closest to a witness's. It has no use for a clock. */
     void injectIntoShare(Action action) {
         ShareServer nas = cluster.real().nas();
         switch (action) {
             case POWER_CUT -> nas.cutPower();
-            case SYSTEM_DISK_FULL -> nas.cutPowerAndForget();
+            case SYSTEM_DISK_FULL, RESTORED -> nas.cutPowerAndForget();
             case FREEZE, AGENT_HUNG -> nas.signal("STOP");
             case AGENT_KILLED -> nas.signal("KILL");
             case CLOCK_STEP -> {}

@@ -28,6 +28,9 @@ final class Run implements AutoCloseable {
 
     private static final Duration RECOVERY = Duration.ofMinutes(3);
 
+    /** How long the clients write after a backup. The manual promises to recognise a restore after about 10 s. */
+    private static final Duration BACKUP_AGE = Duration.ofSeconds(20);
+
     private final Cluster cluster;
     private final Injector injector;
     private final History history;
@@ -122,6 +125,9 @@ final class Run implements AutoCloseable {
 
     /** Returns whether the group is ready again. */
     boolean play(Episode episode) throws InterruptedException {
+        if (episode.injections().get(0).action() == Action.RESTORED && !backUp()) {
+            return false;
+        }
         long begin = System.currentTimeMillis();
         for (Episode.Injection injection : episode.injections()) {
             long at = System.currentTimeMillis();
@@ -157,6 +163,13 @@ final class Run implements AutoCloseable {
         boolean ready = recover(RECOVERY);
         history.add(begin, "schedule", "episode", Integer.toString(episode.number()), episode.name(), ready);
         return ready;
+    }
+
+    /** Backs up every appliance, because the roles may change meanwhile. Returns whether the group is still ready. */
+    private boolean backUp() throws InterruptedException {
+        cluster.nodes().forEach(injector::backUp);
+        Thread.sleep(BACKUP_AGE.toMillis());
+        return recover(RECOVERY);
     }
 
     private boolean exhaustsRepairs(long episodeBegin) {
