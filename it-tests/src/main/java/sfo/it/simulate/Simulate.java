@@ -3,6 +3,7 @@ package sfo.it.simulate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +25,8 @@ public final class Simulate implements Callable<Integer> {
     @Option(
             names = "--seed",
             paramLabel = "S",
-            description = "the first seed; --seeds 1 prints its events. Seeds from " + World.FIRST_WITH_MOVES
+            description = "the first seed; repeat it for several ranges. --seeds 1 prints the events. Seeds from "
+                    + World.FIRST_WITH_MOVES
                     + " on add planned moves, from " + World.FIRST_WITH_SPARES + " on have spares, and from "
                     + World.FIRST_AUTOMATIC + " on fail over automatically. Add " + World.WITH_UNITS_AND_DRILLS
                     + " to the last two for units and drills. From " + World.FIRST_INTERRUPTED
@@ -37,7 +39,7 @@ public final class Simulate implements Callable<Integer> {
                     + World.FIRST_WITH_PROGRESS
                     + " on, volumes record their progress, and appliances are restored from backups. From "
                     + World.FIRST_WITH_TIEBREAKER + " on, a pair has a tie-breaker")
-    private long seed = System.nanoTime() & 0xffffff;
+    private List<Long> firstSeeds = List.of(System.nanoTime() & 0xffffff);
 
     @Option(
             names = "--break",
@@ -68,6 +70,14 @@ public final class Simulate implements Callable<Integer> {
             System.err.println("simulate: --seeds " + seeds + ": expected 1 or more");
             return 2;
         }
+        int exit = 0;
+        for (long seed : firstSeeds) {
+            exit = Math.max(exit, runFrom(seed));
+        }
+        return exit;
+    }
+
+    private int runFrom(long seed) throws IOException {
         if (trace) {
             Trace.of(seed, seeds).forEach(System.out::println);
             return 0;
