@@ -46,6 +46,16 @@ class CiScheduleTest {
     }
 
     @Test
+    void buildsTheImageDuringTheChecksAndEndsThatBeforeTheTests() throws Exception {
+        Exec.Output run = run(0, 4740, """
+                machine-image) touch begun; sleep 2; touch image ;;
+                checks) timeout 60 sh -c 'until [ -e begun ]; do sleep 0.1; done' ;;
+                quick) test -e image""");
+
+        assertThat(run.exit()).as("%s", run).isZero();
+    }
+
+    @Test
     void theDeadlineDoesNotStopAFixedStep() throws Exception {
         Exec.Output run = run(900, 1, "recommended) sleep 2");
 
