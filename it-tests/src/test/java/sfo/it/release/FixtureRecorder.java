@@ -46,7 +46,7 @@ public final class FixtureRecorder {
             parts.addAll(List.of("automatic", "drbd"));
         }
         if (isAfter(Released.V0_2_0)) {
-            parts.add("site");
+            parts.addAll(List.of("site", "zfs"));
         }
         return parts;
     }
@@ -62,6 +62,12 @@ public final class FixtureRecorder {
                 try (Cluster cluster =
                         SiteFixture.spec().beforeStart(release::install).serve()) {
                     SiteFixture.record(cluster, archive);
+                }
+            }
+            case "zfs" -> {
+                try (Cluster cluster =
+                        ZfsFixture.spec().beforeStart(release::install).create()) {
+                    ZfsFixture.record(cluster, archive);
                 }
             }
             default -> throw new IllegalArgumentException("part \"" + part + "\": expected one of " + parts());

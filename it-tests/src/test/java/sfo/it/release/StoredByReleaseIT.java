@@ -143,6 +143,42 @@ class StoredByReleaseIT extends Scenario {
         assertThat(restored.findValues("destination")).hasSize(2).isEqualTo(before.findValues("destination"));
     }
 
+    @ParameterizedTest
+    @EnumSource(from = "V0_3_0")
+    @HostTest
+    @LongTest
+    void zfsVolumesAreServedRestoredAndMoved(Released release) throws Exception {
+        create(ZfsFixture.spec());
+        JsonNode reported = unpack(release, "zfs");
+        ZfsFixture.bootWithRecordedPools(cluster);
+        cluster.start();
+        ZfsFixture.awaitReplicas(cluster);
+        assertAsReported(a, reported);
+        ZfsFixture.assertHas(a, SiteFixture.LATEST);
+
+        SiteFixture.onEachVolume(a, "snapshot restore %s monday -y");
+        ZfsFixture.assertHas(a, SiteFixture.MONDAY);
+        ZfsFixture.importVault(cluster);
+        SiteFixture.onEachVolume(a, "auto run %s");
+        a.sfo.whenReady("move demo --to b -y");
+        ZfsFixture.assertHas(b, SiteFixture.MONDAY);
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "V0_3_0")
+    @HostTest
+    @LongTest
+    void zfsSiteIsRebuiltFromItsStreams(Released release) throws Exception {
+        create(ZfsFixture.spec());
+        unpack(release, "zfs");
+        Shell.LOCAL.sh("cd '" + cluster.folder() + "'; rm -r a/data a/own b/data b/own");
+        ZfsFixture.bootWithEmptyPools(cluster);
+        ZfsFixture.importVault(cluster);
+        cluster.start();
+        a.sfo.must("restore demo -y --disable-jobs --location docs=own/docs " + ZfsFixture.COPIES);
+        ZfsFixture.assertHas(a, SiteFixture.COPIED);
+    }
+
     private JsonNode unpack(Released release, String state) throws Exception {
         return Fixtures.unpack(release.fixture(state + ".tar.gz"), cluster.folder());
     }
