@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,21 +47,27 @@ class CiScheduleTest {
     }
 
     @Test
-    void buildsTheImageDuringTheChecksAndEndsThatBeforeTheTests() throws Exception {
+    void runsTheChecksBesideOtherStepsAndEndsThemAllBeforeTheScenarios() throws Exception {
         Exec.Output run = run(0, 4740, """
-                machine-image) touch begun; sleep 2; touch image ;;
                 checks) timeout 60 sh -c 'until [ -e begun ]; do sleep 0.1; done' ;;
-                quick) test -e image""");
+                simulate) false ;;
+                machine-image) touch begun; sleep 2; touch image ;;
+                demo-embedded) test -e image""");
 
-        assertThat(run.exit()).as("%s", run).isZero();
+        assertThat(run.exit()).as("%s", run).isEqualTo(1);
+        assertThat(outcomes("simulate")).isEqualTo("FAILED");
+        for (String step : List.of("checks", "machine-image", "demo-embedded")) {
+            assertThat(outcomes(step)).as(step).isEqualTo("passed");
+        }
     }
 
     @Test
-    void theDeadlineDoesNotStopAFixedStep() throws Exception {
-        Exec.Output run = run(900, 1, "recommended) sleep 2");
+    void theDeadlineStopsOnlyStepsAfterTheRecommendedSetup() throws Exception {
+        Exec.Output run = run(900, 1, "recommended) sleep 2 ;; embedded) sleep 99");
 
         assertThat(run.exit()).as("%s", run).isZero();
         assertThat(outcomes("recommended")).isEqualTo("passed");
+        assertThat(outcomes("embedded")).isEqualTo("stopped");
     }
 
     /** @param steps the cases of a shell's case statement on the step's name. Other steps pass */
