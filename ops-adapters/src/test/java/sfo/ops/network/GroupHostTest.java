@@ -41,7 +41,7 @@ class GroupHostTest extends Sandbox {
         adapter.apply(groupStep, call());
         Process inside = spawn(in(groupNamespace), "sleep", "60");
         Process outside = spawn("sleep", "60");
-        until(() -> !groupNamespace.processes().isEmpty());
+        until(() -> groupNamespace.processes().contains(inside.toHandle()));
         adapter.revert(groupStep, Facts.NOTHING, call());
         assertThat(inside.waitFor(1, TimeUnit.SECONDS)).isTrue();
         assertThat(outside.isAlive()).isTrue();

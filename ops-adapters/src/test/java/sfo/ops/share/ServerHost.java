@@ -85,9 +85,17 @@ public final class ServerHost {
         ip(namespace, "link set fo0 down");
     }
 
-    /** The IDs of the processes in the group's namespace. */
+    /**
+     * The IDs of the daemons in the group's namespace. This JVM's own commands are left out, because the network
+     * adapters of concurrent tests run ip in every group's namespace.
+     */
     public List<String> processes() {
-        return run("ip", "netns", "pids", namespace).lines().toList();
+        return unchecked(namespace::processes).stream()
+                .filter(process -> process.parent()
+                        .filter(parent -> !parent.equals(ProcessHandle.current()))
+                        .isPresent())
+                .map(process -> Long.toString(process.pid()))
+                .toList();
     }
 
     public void killServers() {
