@@ -9,6 +9,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.it.cluster.Switch;
@@ -18,6 +19,7 @@ import sfo.testing.LongTest;
 
 @LongTest
 @Timeout(900)
+@Isolated("its clients keep the machine busy, which delays the heartbeats of other scenarios beyond their leases")
 class ChaosIT extends Scenario {
     @BeforeAll
     static void needsLibfaketime() {

@@ -13,8 +13,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Isolated;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.ClusterPool;
 import sfo.it.cluster.ClusterSpec;
@@ -37,14 +36,14 @@ import sfo.testing.LongTest;
 @Tag("I4")
 @LongTest
 @Timeout(1800)
+@Isolated("starts agents all the time, which delays the heartbeats of other scenarios beyond their leases")
 class CrashIT {
-    /** Concurrent rounds share the test instance, so they cannot use the fields of a Scenario. */
+    /** The rounds share the test instance, so they cannot use the fields of a Scenario. */
     @AutoClose
     private final ClusterPool pool =
             new ClusterPool(ClusterSpec.needing(Need.SIMULATED_HOSTS).group("--lease 5"));
 
     @TestFactory
-    @Execution(ExecutionMode.CONCURRENT)
     Stream<DynamicTest> completesOrRollsBackAtEveryCrashPoint() {
         List<JsonNode> plan = new ArrayList<>();
         pool.run(cluster -> plan.addAll(addResources(cluster)));
