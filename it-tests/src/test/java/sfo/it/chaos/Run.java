@@ -10,6 +10,7 @@ import java.util.Optional;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Status;
+import sfo.it.cluster.Wait;
 import sfo.it.cluster.host.Capture;
 import sfo.ops.volume.disk.DriverRecovery;
 import sfo.protocol.model.Engine;
@@ -28,8 +29,8 @@ final class Run implements AutoCloseable {
 
     private static final Duration RECOVERY = Duration.ofMinutes(3);
 
-    /** How long the clients write after a backup. The manual promises to recognise a restore after about 10 s. */
-    private static final Duration BACKUP_AGE = Duration.ofSeconds(20);
+    /** The seconds of writes that follow a backup. The manual promises to recognise a restore after about 10. */
+    private static final int BACKUP_AGE = 15;
 
     private final Cluster cluster;
     private final Injector injector;
@@ -168,7 +169,8 @@ final class Run implements AutoCloseable {
     /** Backs up every appliance, because the roles may change meanwhile. Returns whether the group is still ready. */
     private boolean backUp() throws InterruptedException {
         cluster.nodes().forEach(injector::backUp);
-        Thread.sleep(BACKUP_AGE.toMillis());
+        long progress = active.storedProgress() + BACKUP_AGE;
+        cluster.nodes().forEach(node -> Wait.until("the backup is old", node::storedProgress, now -> now >= progress));
         return recover(RECOVERY);
     }
 

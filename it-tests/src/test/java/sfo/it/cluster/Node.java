@@ -1,5 +1,6 @@
 package sfo.it.cluster;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
 import sfo.agent.lab.AgentFiles;
 import sfo.agent.lab.Programs;
 import sfo.it.harness.Faults;
+import sfo.protocol.json.Json;
 
 /** One appliance of a {@link Cluster}. */
 public abstract class Node implements Shell {
@@ -88,6 +90,12 @@ public abstract class Node implements Shell {
         return Files.exists(files.log())
                 ? new String(Unchecked.get(() -> Files.readAllBytes(files.log())), StandardCharsets.UTF_8)
                 : "";
+    }
+
+    /** The progress index of the default volume that this voter has on its disk, or 0. */
+    public final long storedProgress() {
+        String text = sh("cat '" + data() + "/progress/demo.json' 2>/dev/null || echo {}");
+        return Json.read(text, JsonNode.class).at("/known/volumes/tank/index").asLong();
     }
 
     public final String endOfLog() {

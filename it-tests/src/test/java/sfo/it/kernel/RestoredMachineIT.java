@@ -2,7 +2,6 @@ package sfo.it.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -17,7 +16,6 @@ import sfo.it.cluster.Shell;
 import sfo.it.cluster.Status;
 import sfo.it.cluster.host.HostStorage;
 import sfo.it.cluster.machine.FenceDevices;
-import sfo.protocol.json.Json;
 import sfo.protocol.model.Engine;
 import sfo.testing.LongTest;
 
@@ -268,7 +266,7 @@ class RestoredMachineIT extends Scenario {
         Node standby = cluster.peerOf(active);
         Backup backup = new Backup(active);
         writeLetter(active, standby, lostLetter);
-        long newest = storedIndex(standby);
+        long newest = standby.storedProgress();
         standby.cutPower();
         backup.restoreMachine();
         active.start();
@@ -328,19 +326,14 @@ class RestoredMachineIT extends Scenario {
     }
 
     private void writeOn(Node active, Node voter) {
-        writeUntil(active, voter, storedIndex(active) + 8);
+        writeUntil(active, voter, active.storedProgress() + 8);
     }
 
     private void writeUntil(Node active, Node voter, long index) {
         until("the progress reaches " + index, () -> {
             records.writeAndVerify(active);
-            return storedIndex(voter) >= index;
+            return voter.storedProgress() >= index;
         });
-    }
-
-    private static long storedIndex(Node voter) {
-        String text = voter.sh("cat '" + voter.data() + "/progress/demo.json' 2>/dev/null || echo {}");
-        return Json.read(text, JsonNode.class).at("/known/volumes/tank/index").asLong();
     }
 
     private static long stampedIndex(Node active) {
