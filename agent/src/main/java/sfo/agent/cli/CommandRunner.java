@@ -160,7 +160,7 @@ public final class CommandRunner {
         }
         Throwable cause = e instanceof CompletionException && e.getCause() != null ? e.getCause() : e;
         if (Stream.iterate(cause, Objects::nonNull, Throwable::getCause).anyMatch(TimeoutException.class::isInstance)) {
-            LOG.warn("{} (uid {}) timed out: {}", name, session.operator("").uid(), cause.getMessage());
+            LOG.warn("{} (uid {}) timed out: {}", name, session.operator("").uid(), cause.toString());
             err.write(name
                     + ": timed out waiting for the agent. The host is overloaded, or a disk or an external command is"
                     + " hanging. Running operations continue.\nTo check their state, run: sfo status\n");
