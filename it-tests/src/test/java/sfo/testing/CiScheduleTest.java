@@ -70,6 +70,14 @@ class CiScheduleTest {
         assertThat(outcomes("embedded")).isEqualTo("stopped");
     }
 
+    @Test
+    void endsWithTheFailuresOfEveryStep() throws Exception {
+        Exec.Output run = run(0, 4740, "safety|host) echo \"[ERROR]   $1.test\"; seq 100; false");
+
+        assertThat(run.out().substring(run.out().lastIndexOf("========")))
+                .contains("[ERROR]   safety.test", "[ERROR]   host.test");
+    }
+
     /** @param steps the cases of a shell's case statement on the step's name. Other steps pass */
     private Exec.Output run(int sliceSeconds, int deadline, String steps) throws Exception {
         return new Exec()
