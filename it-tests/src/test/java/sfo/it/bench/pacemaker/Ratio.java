@@ -11,10 +11,8 @@ import java.util.stream.IntStream;
  * @param spread the factor between the mean and either end of its 95% confidence interval; infinite for one pair
  */
 record Ratio(double mean, double spread) {
-    /** The two-sided 95% quantiles of Student's distribution, from one degree of freedom. The last errs on the wide side for more. */
-    private static final double[] STUDENT = {
-        12.71, 4.30, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26, 2.23, 2.20, 2.18, 2.16, 2.14
-    };
+    /** The two-sided 95% quantiles of Student's distribution, for one to five degrees of freedom. */
+    private static final double[] STUDENT = {12.71, 4.30, 3.18, 2.78, 2.57};
 
     /** Ignores the values of an unfinished round. */
     static Ratio of(List<Double> values, List<Double> baseline) {
@@ -28,9 +26,12 @@ record Ratio(double mean, double spread) {
         }
         double variance =
                 Arrays.stream(logs).map(log -> (log - mean) * (log - mean)).sum() / (pairs - 1);
-        return new Ratio(
-                Math.exp(mean),
-                Math.exp(STUDENT[Math.min(pairs - 1, STUDENT.length) - 1] * Math.sqrt(variance / pairs)));
+        return new Ratio(Math.exp(mean), Math.exp(quantile(pairs - 1) * Math.sqrt(variance / pairs)));
+    }
+
+    /** Beyond the table, a series in the degrees of freedom is accurate to 0.01. */
+    static double quantile(int degrees) {
+        return degrees <= STUDENT.length ? STUDENT[degrees - 1] : 1.96 + 2.4 / degrees + 3.0 / degrees / degrees;
     }
 
     boolean isPrecise() {
