@@ -25,7 +25,9 @@ import sfo.it.cluster.machine.Tunnels;
 final class Workloads {
     static final String WRITE = "dd if=/dev/zero of=large bs=1M count=32 conv=fsync";
     private static final List<String> MODES = List.of("client", "strict");
-    private static final int LEAST_ROUNDS = 6;
+    private static final int LEAST_ROUNDS = 10;
+    private static final String EXTEND_LEASE =
+            "flush set netdev lease_fo0 open; add element netdev lease_fo0 open { fo0 timeout 1d }";
 
     private record Step(String name, String script) {}
 
@@ -83,6 +85,18 @@ final class Workloads {
             new Product(cluster).createStorage(mode, requireNonNull(disks.get(mode)));
         }
         MODES.forEach(mode -> a.sfo.awaitDryRun("move " + mode));
+        stopAgents(cluster);
+    }
+
+    /**
+     * Stops the agents, whose periodic checks would slow down whichever side has its turn. The leases are extended by
+     * hand, so that their packet filters stay in the clients' path.
+     */
+    private static void stopAgents(Cluster cluster) {
+        Node active = cluster.home();
+        active.stopAgent();
+        MODES.forEach(mode -> active.sh("ip netns exec sfo-" + mode + " nft '" + EXTEND_LEASE + "'"));
+        cluster.nodes().forEach(Node::stopAgent);
     }
 
     private static String address(String mode) {
