@@ -75,7 +75,7 @@ final class Machines {
         definedAt = memory.definedAt();
         liveness = new LivenessMachine(context, memory.liveness());
         replicas = new LocalReplicas(context, memory.replicas(), liveness);
-        progress = new ProgressMachine(context, memory.progress(), replicas);
+        progress = new ProgressMachine(context, memory.progress(), liveness, replicas);
         vote = new ReplicaVote(context, memory.vote(), liveness, replicas);
         extensions = new Extensions(context, memory.extensions(), liveness);
         lease = new LeaseMachine(context, memory.lease(), liveness, extensions);

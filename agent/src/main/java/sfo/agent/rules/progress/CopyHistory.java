@@ -29,9 +29,18 @@ public record CopyHistory(VolumeProgress held, boolean asPrimary, long shared, O
         return new CopyHistory(acknowledged, true, shared, branch);
     }
 
-    /** For a replica that receives every write. */
-    public static CopyHistory following(VolumeProgress known) {
-        return new CopyHistory(known, false, known.index(), Optional.empty());
+    /**
+     * For a replica that reports a link.
+     *
+     * @param mirrored the index that its primary last announced while it reported the link too
+     */
+    public static CopyHistory following(VolumeProgress known, long mirrored) {
+        return new CopyHistory(known, false, Math.min(mirrored, known.index()), Optional.empty());
+    }
+
+    /** A replica may notice the end of its link late. Heartbeats have then brought progress that its primary made alone. */
+    public CopyHistory leftBehind() {
+        return asPrimary ? this : new CopyHistory(held.at(Math.min(held.index(), shared)), false, shared, branch);
     }
 
     public CopyHistory linked() {

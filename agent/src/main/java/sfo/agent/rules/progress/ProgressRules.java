@@ -1,6 +1,7 @@
 package sfo.agent.rules.progress;
 
 import java.util.Optional;
+import java.util.Set;
 import sfo.agent.rules.progress.CopyFacts.Reading;
 import sfo.protocol.model.BranchPoint;
 import sfo.protocol.model.MirrorState;
@@ -77,8 +78,7 @@ public final class ProgressRules {
             return new Overwrite(order, Optional.empty());
         }
         // Do not report diverged writes while this side is still primary. Unacknowledged held writes are disregarded
-        // once
-        // it has stepped down.
+        // once it has stepped down.
         String refusal = replica.role() == Role.PRIMARY
                 ? "it has not released the volume yet"
                 : "the replica has writes since " + replica.since().orElseThrow() + " that " + request.from()
@@ -96,7 +96,10 @@ public final class ProgressRules {
 
     private static Order order(OpenTarget request, BranchPoint branch, MirrorState replica, CopyFacts copy) {
         Optional<VolumeProgress> acknowledged = copy.acknowledged();
-        if (copy.reading() == Reading.PENDING || acknowledged.isEmpty()) {
+        // The facts follow the mirror's state with a delay. They do not describe a link that has only just ended.
+        boolean stale = copy.reading() == Reading.NOT_NEEDED
+                && Set.of(Sync.LOST, Sync.OUTDATED, Sync.FAILED).contains(replica.sync());
+        if (stale || copy.reading() == Reading.PENDING || acknowledged.isEmpty()) {
             return Order.UNKNOWN;
         }
         boolean asynchronous = request.volume().mirrorsAsynchronously();

@@ -70,6 +70,12 @@ class ProgressRulesTest {
             FAILED,       100, false, UNREADABLE,   0, true,  AS_RECORDED, true
             FAILED,       200, false, UNREADABLE,   0, true,  AHEAD,       false
             REPLICATING,  200, false, NOT_NEEDED,   0, true,  UNKNOWN,     false
+            # The link has ended since the facts were gathered, so the disk has yet to be read.
+            LOST,         102, false, NOT_NEEDED,   0, true,  UNKNOWN,     false
+            OUTDATED,     102, false, NOT_NEEDED,   0, true,  UNKNOWN,     false
+            FAILED,       102, false, NOT_NEEDED,   0, true,  UNKNOWN,     false
+            LOST,          50, false, NOT_NEEDED,   0, true,  UNKNOWN,     false
+            CLEAN,        100, false, NOT_NEEDED,   0, true,  AS_RECORDED, true
             INCONSISTENT,   0, false, NOT_NEEDED,   0, false, AS_RECORDED, true
             NEW,            0, false, NOT_NEEDED,   0, false, AS_RECORDED, true
             SOLO,          10, true,  READ,        10, false, AS_RECORDED, false
@@ -153,7 +159,8 @@ class ProgressRulesTest {
 
     @Test
     void writingAloneDoesNotMoveTheBranchPoint() {
-        CopyHistory alone = CopyHistory.following(at(100)).found(at(100), false).written(at(900), false);
+        CopyHistory alone =
+                CopyHistory.following(at(100), 100).found(at(100), false).written(at(900), false);
         assertThat(alone.found(at(900), true).branch()).contains(new BranchPoint("fs", 100, 100));
         assertThat(alone.found(at(40), true).branch()).contains(new BranchPoint("fs", 40, 40));
         assertThat(alone.linked().found(at(900), true).branch()).contains(new BranchPoint("fs", 100, 900));
@@ -168,7 +175,7 @@ class ProgressRulesTest {
                 "branch":{"fileSystem":"fs","shared":98,"last":100}}}}""";
         var expected = new StoredProgress(
                 new ProgressRecord(3, 7, Map.of("tank", at(100))),
-                Map.of("db", CopyHistory.following(at(5)), "tank", new CopyHistory(at(100), true, 98, BRANCH)),
+                Map.of("db", CopyHistory.following(at(5), 5), "tank", new CopyHistory(at(100), true, 98, BRANCH)),
                 Map.of());
         assertThat(Json.readComplete(stored, StoredProgress.class)).isEqualTo(expected);
         assertThat(Json.readComplete(Json.text(expected), StoredProgress.class)).isEqualTo(expected);

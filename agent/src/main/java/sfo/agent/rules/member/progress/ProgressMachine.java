@@ -12,6 +12,7 @@ import sfo.agent.rules.member.core.DecisionContext;
 import sfo.agent.rules.member.core.Input;
 import sfo.agent.rules.member.core.MemberEffect;
 import sfo.agent.rules.member.core.Signal;
+import sfo.agent.rules.member.liveness.LivenessMachine;
 import sfo.agent.rules.member.progress.ProgressMemory.Copy;
 import sfo.agent.rules.member.replication.LocalReplicas;
 import sfo.agent.rules.progress.CopyFacts;
@@ -48,6 +49,7 @@ public final class ProgressMachine {
     private static final Duration READ_INTERVAL = Duration.ofSeconds(5);
 
     private final DecisionContext context;
+    private final LivenessMachine liveness;
     private final LocalReplicas replicas;
     private final Map<String, Copy> before;
     private final Map<String, Copy> copies;
@@ -58,8 +60,10 @@ public final class ProgressMachine {
     private long storeAt;
     private boolean repeats;
 
-    public ProgressMachine(DecisionContext context, ProgressMemory memory, LocalReplicas replicas) {
+    public ProgressMachine(
+            DecisionContext context, ProgressMemory memory, LivenessMachine liveness, LocalReplicas replicas) {
         this.context = context;
+        this.liveness = liveness;
         this.replicas = replicas;
         this.before = memory.copies();
         this.copies = new TreeMap<>(memory.copies());
@@ -234,9 +238,14 @@ public final class ProgressMachine {
             return new CopyFacts(CopyHistory.NONE, facts.reading(), facts.found(), false);
         }
         if (state.role() != Role.PRIMARY && isLinked(state)) {
-            return new CopyFacts(CopyHistory.following(record), facts.reading(), facts.found(), true);
+            long mirrored = mirrored(state.volume(), facts.history(), record);
+            return new CopyFacts(CopyHistory.following(record, mirrored), facts.reading(), facts.found(), true);
         }
         CopyHistory history = isLinked(state) ? facts.history().linked() : facts.history();
+        // Any other disk is read, and says itself what it has.
+        if (state.sync() == Sync.FAILED && ownerWritesAlone(state.volume())) {
+            history = history.leftBehind();
+        }
         VolumeProgress own = acknowledged.get(state.volume());
         if (own == null) {
             boolean promoted = state.role() == Role.PRIMARY
@@ -250,6 +259,23 @@ public final class ProgressMachine {
         boolean mirrored = state.sync() == Sync.REPLICATING && !own.equals(history.held());
         return new CopyFacts(
                 history.written(own, mirrored), facts.reading(), facts.found().map(found -> own), true);
+    }
+
+    /** The newest index that the owner has announced without saying that it writes alone. */
+    private long mirrored(String volume, CopyHistory last, VolumeProgress record) {
+        return ownerWritesAlone(volume)
+                ? last.shared()
+                : liveness.heartbeat(context.claim().appliance())
+                        .flatMap(Beat::progress)
+                        .map(report -> report.known().volumes().get(volume))
+                        .orElse(record)
+                        .index();
+    }
+
+    private boolean ownerWritesAlone(String volume) {
+        return liveness.heartbeat(context.claim().appliance()).stream()
+                .flatMap(beat -> beat.mirrors().stream())
+                .anyMatch(state -> state.volume().equals(volume) && state.sync() == Sync.SOLO);
     }
 
     /** An owner's outdated disk is read again, because the operator may put the right one back. */

@@ -232,6 +232,24 @@ class ProgressMachineTest {
         assertThat(b.answer().reasons()).extracting(Reason::code).containsExactly("MIRROR-BEHIND");
     }
 
+    /** Otherwise the standby would take its failed disk for newer than the primary's branch point, and refuse the resync. */
+    @Test
+    void aStandbyThatNoticesLateThatItsLinkHasEndedDoesNotClaimThePrimarysLaterWrites() {
+        write(100);
+        read(a.on(mirror(Role.PRIMARY, Sync.SOLO)), 100);
+        a.at(a.millis + 3_000).on(new Input.HealthChecked(a.state.servingSaga(), List.of(), Map.of("tank", at(103))));
+        OneMember spare = OneMember.of("c", Sample.members("a", "b", "c"), A1);
+        spare.hears(a.beat("b"));
+
+        b.at(a.millis).hears(spare.tick().beat("b"));
+        assertThat(b.memory.progress().known().volumes()).containsEntry("tank", at(103));
+        b.hears(a.beat("b"));
+        b.on(mirror(Role.SECONDARY, Sync.FAILED));
+        assertThat(b.memory.progress().copies().values())
+                .extracting(copy -> copy.facts().acknowledged())
+                .containsExactly(Optional.of(at(100)));
+    }
+
     @Test
     void anIdleGroupReadsAndStoresNothing() {
         write(100);
