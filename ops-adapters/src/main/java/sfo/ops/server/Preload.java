@@ -20,6 +20,7 @@ public enum Preload {
     SYNC_CHANGES("sync-changes.so"),
     DRAIN_CLIENTS("drain-clients.so"),
     LINUX_HANDLES("linux-handles.so"),
+    WHOLE_LISTINGS("whole-listings.so"),
     BATCH_WRITE_SAME("batch-write-same.so"),
     GANESHA_RECOVERY("ganesha-recovery.so"),
     TRACE_FLUSHES("trace-flushes.so");

@@ -240,7 +240,8 @@ public final class SmbServerAdapter implements Adapter<SmbServer> {
         servers.stop(server, GRACE, call);
         SmbConf.write(server, config);
         FlushRules.install(server, config);
-        List<Preload> libraries = new ArrayList<>(List.of(Preload.DRAIN_CLIENTS, Preload.LINUX_HANDLES));
+        List<Preload> libraries =
+                new ArrayList<>(List.of(Preload.DRAIN_CLIENTS, Preload.LINUX_HANDLES, Preload.WHOLE_LISTINGS));
         List<String> command = new ArrayList<>(pinModules(server, config));
         command.addAll(DomainMember.isOne(config) ? DomainMember.script(servers, server, "serve") : List.of());
         if (config.contains(PersistentHandles.GLOBAL)) {
