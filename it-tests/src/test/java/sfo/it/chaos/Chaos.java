@@ -27,13 +27,14 @@ public final class Chaos {
     private Chaos() {}
 
     /**
-     * @param args the duration in minutes, the seed, the first and last episode numbers, the engine and the fencing
-     *     method
+     * @param args the duration in minutes, the seed, the first and last episode numbers, the engine, the fencing
+     *     method and the file system
      */
     public static void main(String[] args) throws Exception {
         Checker checker = run(
                 Engine.valueOf(args[4].toUpperCase(Locale.ROOT)),
                 Fencing.valueOf(args[5].toUpperCase(Locale.ROOT)),
+                args[6],
                 Duration.ofMinutes(Long.parseLong(args[0])),
                 Long.parseLong(args[1]),
                 Integer.parseInt(args[2]),
@@ -42,13 +43,13 @@ public final class Chaos {
     }
 
     /** Two members and a third vote. Fence devices require appliances that run as virtual machines. */
-    static ClusterSpec spec(Engine engine, Fencing fencing) {
+    static ClusterSpec spec(Engine engine, Fencing fencing, String fs) {
         ClusterSpec spec = ClusterSpec.needing(Need.REAL_SERVERS)
                 .tools("tcpdump", "tgtd", "gcc")
                 .engine(engine)
                 .nodes("a", "b", Cluster.WITNESS)
                 .disks(320)
-                .volume("--size 256M");
+                .volume("--size 256M --fs " + fs);
         return switch (fencing) {
             case LEASE -> spec.group("--lease 5").beforeStart(LeaseModules::install);
             case TIEBREAKER -> spec.nodes("a", "b").beforeStart(LeaseModules::install);
@@ -56,11 +57,12 @@ public final class Chaos {
         };
     }
 
-    static Checker run(Engine engine, Fencing fencing, Duration time, long seed, int first, int last) throws Exception {
+    static Checker run(Engine engine, Fencing fencing, String fs, Duration time, long seed, int first, int last)
+            throws Exception {
         String method = fencing.name().toLowerCase(Locale.ROOT);
         Path directory = Files.createDirectories(
-                Path.of("target", "chaos", engine.word() + "-" + method + "-" + seed + "-" + first));
-        try (Cluster cluster = spec(engine, fencing).create()) {
+                Path.of("target", "chaos", engine.word() + "-" + method + "-" + fs + "-" + seed + "-" + first));
+        try (Cluster cluster = spec(engine, fencing, fs).create()) {
             if (first == 0) {
                 Release.build(Release.previous()).install(cluster);
             }
@@ -83,8 +85,8 @@ public final class Chaos {
                 System.out.printf(
                         "The history, the capture and the logs are in %s. To replay:%n", directory.toAbsolutePath());
                 System.out.printf(
-                        "  it-tests/bin/chaos --engine %s --fencing %s --seed %d --episodes %d-%d%n",
-                        engine.word(), method, seed, first, played);
+                        "  it-tests/bin/chaos --engine %s --fencing %s --fs %s --seed %d --episodes %d-%d%n",
+                        engine.word(), method, fs, seed, first, played);
                 return checker;
             }
         }

@@ -28,7 +28,7 @@ class ChaosIT extends Scenario {
 
     @Test
     void survivesAFewEpisodes() throws Exception {
-        Checker checker = Chaos.run(Engine.BUILTIN, Chaos.Fencing.LEASE, Duration.ofMinutes(10), 1, 1, 3);
+        Checker checker = Chaos.run(Engine.BUILTIN, Chaos.Fencing.LEASE, "ext4", Duration.ofMinutes(10), 1, 1, 3);
 
         assertThat(checker.violations()).isEmpty();
         assertThat(checker.all("episode")).hasSize(3).allMatch(Event::ok);
@@ -44,7 +44,7 @@ class ChaosIT extends Scenario {
 
     @Test
     void survivesTwoEpisodesOnDrbd() throws Exception {
-        Checker checker = Chaos.run(Engine.DRBD, Chaos.Fencing.LEASE, Duration.ofMinutes(10), 41, 4, 5);
+        Checker checker = Chaos.run(Engine.DRBD, Chaos.Fencing.LEASE, "ext4", Duration.ofMinutes(10), 41, 4, 5);
 
         assertThat(checker.violations()).isEmpty();
         assertThat(checker.all("episode")).hasSize(2).allMatch(Event::ok);
@@ -54,7 +54,7 @@ class ChaosIT extends Scenario {
     /** Negative controls: the test itself causes each kind of violation, and the checker must detect it. */
     @Test
     void everyCheckFailsOnASabotagedSite(@TempDir Path directory) throws Exception {
-        create(Chaos.spec(Engine.BUILTIN, Chaos.Fencing.LEASE));
+        create(Chaos.spec(Engine.BUILTIN, Chaos.Fencing.LEASE, "ext4"));
         try (Run run = new Run(cluster, directory)) {
             assertThat(run.prepare()).isTrue();
             Node active = run.appliance(Episode.Role.ACTIVE);
