@@ -78,10 +78,15 @@ final class NbdConnection {
         return buffer;
     }
 
+    /** @throws EOFException when the client has disconnected, which Java reports as a plain IOException */
     private void send(ByteBuffer buffer) throws IOException {
         buffer.rewind();
-        while (buffer.hasRemaining()) {
-            channel.write(buffer);
+        try {
+            while (buffer.hasRemaining()) {
+                channel.write(buffer);
+            }
+        } catch (IOException e) {
+            throw (EOFException) new EOFException("the client has disconnected").initCause(e);
         }
     }
 }
