@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.fs.ClaimFile;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.MirrorState;
@@ -29,6 +31,14 @@ class ReleasedRecordsTest {
             assertThat(record.claim().appliance()).isEqualTo(active);
             assertThat(Json.text(record)).isEqualTo(Files.readString(release.fixture("mirror-" + name + ".json")));
         }
+    }
+
+    /** A marker is found by its file name. After a rename, a disk that lacks writes would count as current. */
+    @Test
+    void keepsTheNamesOfDrbdMarkers() {
+        assertThat(Marker.values())
+                .extracting(marker -> marker.extension)
+                .contains("detached", "failed-alone", "discardable", "distrusted", "uninitialized");
     }
 
     @ParameterizedTest
