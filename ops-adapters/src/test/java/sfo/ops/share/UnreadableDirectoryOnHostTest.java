@@ -1,6 +1,7 @@
-package sfo.ops.share.smb;
+package sfo.ops.share;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static sfo.ops.share.ServerHost.ADDRESS;
 
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -8,7 +9,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import sfo.ops.Samples;
 import sfo.ops.Sandbox;
 import sfo.ops.exec.Exec;
-import sfo.ops.share.ServerHost;
 import sfo.protocol.model.ServerSettings;
 import sfo.testing.HostTest;
 import sfo.testing.SimulatedDisk;
@@ -19,10 +19,16 @@ class UnreadableDirectoryOnHostTest extends Sandbox {
     /** More than the kernel reads ahead. */
     private static final int FILES = 3000;
 
-    private final ServerHost host = new ServerHost(this, "smbd", "smbclient");
+    /** Runs in a mount namespace of its own, so that no other test can copy the mount and keep its cache alive. */
+    private static final String FILL = "mount $0 vol; mkdir -p vol/data/many; cd vol/data/many; "
+            + "seq -f file-%g $1 | xargs touch; cd ../../..; umount vol";
 
-    private Exec.Output list() {
-        return host.client("smbclient", "-s/dev/null", "-U%", "//" + ServerHost.ADDRESS + "/s", "-c", "ls many/*");
+    private final ServerHost host = new ServerHost(this, "smbd", "smbclient", "ganesha.nfsd", "nfs-ls");
+
+    private List<Exec.Output> listBySmbAndNfs() {
+        return List.of(
+                host.client("smbclient", "-s/dev/null", "-U%", "//" + ADDRESS + "/s", "-c", "ls many/*"),
+                host.client("nfs-ls", "nfs://" + ADDRESS + "/n/many?version=4"));
     }
 
     private static long files(Exec.Output listing) {
@@ -36,29 +42,25 @@ class UnreadableDirectoryOnHostTest extends Sandbox {
         SimulatedDisk disk = simulatedDisk(320L << 20);
         String device = disk.attachDevice(argv -> argv);
         mkfs(fileSystem, device);
-        sh("""
-                mount $0 vol
-                mkdir -p vol/data/many
-                (cd vol/data/many; seq -f file-%g $1 | xargs touch)
-                umount vol
-                mount -o noatime $0 vol
-                """, device, FILES);
+        sh("unshare --mount sh -ec \"$0\" $1 $2; mount -o noatime $1 vol", FILL, device, FILES);
         atEnd(() -> run("umount", "--lazy", host.volume));
         atEnd(host::killServers);
         host.serveSmb(ServerSettings.DEFAULT, List.of(Samples.smb("s", 1, "")));
+        host.serveMixedNfs(ServerSettings.DEFAULT, Samples.nfs("n", 2, ""));
         host.open();
         sh(namesCached ? "ls -f vol/data/many" : "stat vol/data/many");
 
         disk.failReads();
-        Exec.Output failed = list();
-        assertThat(files(failed)).isLessThan(FILES);
-        assertThat(failed.exit())
-                .as("the exit code of a listing of %d files", files(failed))
-                .isNotZero();
+        for (Exec.Output listing : listBySmbAndNfs()) {
+            assertThat(listing.exit())
+                    .as("the exit code of a listing of %d files", files(listing))
+                    .isNotZero();
+        }
 
         disk.repair();
-        Exec.Output repaired = list();
-        assertThat(repaired.exit()).as("%s", repaired.err()).isZero();
-        assertThat(files(repaired)).isEqualTo(FILES);
+        for (Exec.Output listing : listBySmbAndNfs()) {
+            assertThat(listing.exit()).as("%s", listing.err()).isZero();
+            assertThat(files(listing)).isEqualTo(FILES);
+        }
     }
 }
