@@ -101,8 +101,9 @@ final class Checker {
                 if (event.ok()) {
                     stored.put(register, event.value());
                     possible.remove("torn");
-                    if (event.is("rename")) {
+                    if (event.is("rename") && !event.actor().equals("smb")) {
                         // Earlier renames with unknown outcomes can no longer succeed, because their source is gone.
+                        // SMB renames an open file, whatever its name is by then.
                         possible.clear();
                     }
                 } else {

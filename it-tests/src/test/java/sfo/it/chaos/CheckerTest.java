@@ -83,6 +83,17 @@ class CheckerTest {
     }
 
     @Test
+    void anSmbRenameWithAnUnknownOutcomeMayFollowALaterOne() {
+        String unknown = "1 smb rename name 1 failed";
+        String later = "2 smb rename name 2 ok";
+        assertThat(failed(unknown, later, "3 smb read name 1 ok")).isEmpty();
+        for (String wrong : List.of("0", "1,2", "none")) {
+            assertThat(failed(unknown, later, "3 smb read name " + wrong + " ok"))
+                    .containsExactly(DATA);
+        }
+    }
+
+    @Test
     void twoClientsNeverHoldOneLock() {
         assertThat(failed("1-5 one hold smb - ok", "4-6 two hold smb - ok")).containsExactly(LOCKS);
         assertThat(failed("1-4 one hold smb - ok", "4-6 two hold smb - ok")).isEmpty();
