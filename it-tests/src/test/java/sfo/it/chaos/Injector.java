@@ -15,6 +15,7 @@ import sfo.it.cluster.LocalNode;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.ShareServer;
 import sfo.it.cluster.Shell;
+import sfo.it.cluster.Switch;
 import sfo.it.cluster.machine.FenceDevices;
 import sfo.protocol.model.Engine;
 
@@ -108,8 +109,13 @@ final class Injector {
         if (needReboot.remove(node)) {
             node.cutPower();
         }
+        if (unresponsive.remove(node) && node.hasPower()) {
+            // The lease cannot cover a kernel whose clock stands still, so let the clock catch up before clients
+            // arrive.
+            cluster.real().network().unplug(node, Switch.front(node));
+            unlessFenced(node, node::thaw);
+        }
         cluster.real().network().heal(node);
-        unresponsive.remove(node);
         unlessFenced(node, () -> {
             if (node.hasPower()) {
                 node.disks().forEach(Disk::repair);
