@@ -21,6 +21,8 @@ class DrbdDisksIT extends Scenario {
     private static final String RESOURCE = "sfo-demo.tank";
     private static final String DISK = "/dev/loop20";
     private static final String LARGE_SECTORS = "/dev/loop21";
+    private static final String BLOCKS = TANK + "/blocks";
+    private static final String WRITE = "held-write";
     private final LocalRecords records = new LocalRecords(TANK);
 
     @Test
@@ -176,7 +178,7 @@ class DrbdDisksIT extends Scenario {
         lan().unplug(b, Switch.storage(b));
         a.sfo.awaitSync("SOLO");
         records.writeAndVerify(a);
-        failSuperblock();
+        failSuperblock(a);
         lan().heal();
         awaitKernelMessage("Resync aborted");
         a.sfo.awaitSync("FAILED");
@@ -189,7 +191,7 @@ class DrbdDisksIT extends Scenario {
         // The disk fails as the link is lost, while writes are held. Without its agent, b cannot take over.
         b.killAgent();
         a.sfo.awaitReason("MEMBER-SILENT");
-        failSuperblock();
+        failSuperblock(a);
         lan().unplug(b, Switch.storage(b));
         a.sfo.awaitSync("FAILED");
         a.sfo.awaitReason("NOT-SERVED");
@@ -217,9 +219,9 @@ class DrbdDisksIT extends Scenario {
         records.verify(b);
     }
 
-    /** DRBD ends its write hold if the disk is gone, and acknowledges the write that was waiting for the replica. */
+    /** By default, DRBD acknowledges a write that has reached only the failed disk as soon as it gives up the link. */
     @Test
-    void aPrimaryThatLosesItsDiskWithItsLinkKeepsASplitBrainCopy() {
+    void aPrimaryThatLosesItsDiskAndItsLinkAcknowledgesNothing() {
         serve(Machines.withDisks(32).nodes("a", "b", "w").tools("fence_dummy").beforeStart(FenceDevices::install));
         a.sfo.must("cdp create demo/tank --engine drbd"
                 + Machines.backings(cluster, a.disk().device()));
@@ -227,33 +229,39 @@ class DrbdDisksIT extends Scenario {
         a.sfo.await("every link holds writes", Status::holdsWrites);
         cluster.awaitReady(a);
         records.writeAndVerify(a);
-        a.sh("dd if=/dev/zero of=" + TANK + "/blocks bs=4k count=8 conv=fsync");
+        a.sh("dd if=/dev/zero of=" + BLOCKS + " bs=4k count=8 conv=fsync");
 
-        // Without the other agents, no majority releases the writes.
-        List.of(b, cluster.node("w")).forEach(Node::killAgent);
-        a.sfo.awaitReason("MEMBER-SILENT");
-        failSuperblock();
-        lan().unplug(b, Switch.storage(b));
-        String acknowledged = a.sh("""
-                for i in 0 1 2 3 4 5 6 7; do
-                    echo held-write-$i | dd of=%s/blocks bs=4k seek=$i conv=sync,notrunc oflag=direct status=none || break
-                    echo held-write-$i
-                done""".formatted(TANK));
-        assertThat(acknowledged.lines()).containsExactly("held-write-0");
-        a.sfo.awaitSync("FAILED");
-        a.cutPower();
-        a.disk().repair();
-        lan().heal();
-
-        List.of(b, cluster.node("w")).forEach(Node::start);
+        // The disk fails first, and the standby loses power before it has received the write.
+        b.freeze();
+        startWrite(a);
+        Wait.until(
+                "the write is on the disk",
+                () -> a.succeeds("dd if=%s bs=1M iflag=direct | grep -qaF %s"
+                        .formatted(a.disk().device(), WRITE)));
+        a.disk().failWrites();
+        a.spawn("dd if=/dev/zero of=" + BLOCKS + " bs=4k seek=1 count=1 conv=notrunc oflag=direct");
+        b.cutPower();
+        assertWriteWaits(a);
+        assertThat(a.output("dmesg")).containsPattern("(?s)-> Failed.*-> NetworkFailure");
+        cluster.start();
         b.sfo.awaitServing();
         records.writeAndVerify(b);
-        awaitStandbyWith("MIRROR-DIVERGED");
-        b.sfo.must("undo demo --accept-loss -y");
-        Wait.until(
-                "a split-brain copy has the write",
-                () -> a.succeeds(
-                        "grep -rqaF --include='tank.kept-*' --exclude='*.unfinished' held-write-0 '" + a.data() + "'"));
+        a.disk().repair();
+        cluster.awaitReady(b);
+
+        // The disk fails as the link is lost. Without the other agents, no majority releases the write.
+        List.of(a, cluster.node("w")).forEach(Node::killAgent);
+        b.sfo.awaitReason("MEMBER-SILENT");
+        failSuperblock(b);
+        lan().unplug(a, Switch.storage(a));
+        startWrite(b);
+        assertWriteWaits(b);
+        b.cutPower();
+        b.disk().repair();
+        lan().heal();
+        List.of(a, cluster.node("w")).forEach(Node::start);
+        a.sfo.awaitServing();
+        records.writeAndVerify(a);
     }
 
     @Test
@@ -263,8 +271,10 @@ class DrbdDisksIT extends Scenario {
         records.writeAndVerify(a);
         a.sfo.awaitReason("DISK-DETACHED");
         b.disk().failWrites();
-        a.sh("! dd if=/dev/zero of=" + TANK + "/lost count=1 conv=fsync");
+        // The request that finds the second disk broken fails, and later ones wait.
+        startWrite(a);
         b.sfo.awaitSync("FAILED");
+        a.sh("drbdsetup events2 --now | grep -q suspended:no-data && ! grep -qsx 0 /run/completed");
 
         a.disk().repair();
         b.disk().repair();
@@ -293,23 +303,25 @@ class DrbdDisksIT extends Scenario {
         // A resource that an earlier release started has no failure handler.
         a.killAgent();
         a.sh("drbdadm -- --on-io-error=detach disk-options " + RESOURCE);
+        a.sh("drbdadm -- --on-no-data-accessible=io-error resource-options " + RESOURCE);
         cluster.start();
         Wait.until(
                 "the handler is enabled",
                 () -> a.output("drbdsetup", "show", RESOURCE),
-                it -> it.contains("call-local"));
+                it -> it.contains("call-local") && it.contains("suspend-io"));
         cluster.awaitReady(a);
 
         // The disk fails as a resync starts. No agent has seen the link fail, and the kernel log is gone.
         cluster.members().forEach(Node::killAgent);
         lan().unplug(b, Switch.storage(b));
         records.writeAndVerify(a);
-        failSuperblock();
+        failSuperblock(a);
         lan().heal();
         awaitKernelMessage("Resync aborted");
         Wait.until("the link is cut", () -> a.output("cat", "/proc/drbd"), it -> it.contains("cs:StandAlone"));
         printHandlerLog();
-        a.sh("! dd if=/dev/zero of=" + TANK + "/lost count=1 conv=fsync");
+        startWrite(a);
+        assertWriteWaits(a);
         cluster.members().forEach(member -> member.sh("dmesg --clear"));
         cluster.start();
         a.sfo.awaitReason("NOT-SERVED");
@@ -344,8 +356,20 @@ class DrbdDisksIT extends Scenario {
     }
 
     /** Makes the disk fail at the next change of the connection, which DRBD records in the disk's last block. */
-    private void failSuperblock() {
-        a.disk().drive().failWrites((32 << 20) - 4096, 4096);
+    private static void failSuperblock(Node member) {
+        member.disk().drive().failWrites((32 << 20) - 4096, 4096);
+    }
+
+    private static void startWrite(Node active) {
+        active.spawn("echo %s | dd of=%s bs=4k conv=sync,notrunc oflag=direct; echo $? >/run/completed"
+                .formatted(WRITE, BLOCKS));
+    }
+
+    private static void assertWriteWaits(Node active) {
+        Wait.until(
+                "the resource is suspended, or the write has ended",
+                () -> active.succeeds("[ -e /run/completed ] || drbdsetup events2 --now | grep -q suspended:no-data"));
+        Invariants.holdsFor(Duration.ofSeconds(3), "the write waits", () -> !active.succeeds("[ -e /run/completed ]"));
     }
 
     private void awaitKernelMessage(String text) {

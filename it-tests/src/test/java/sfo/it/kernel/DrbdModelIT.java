@@ -30,7 +30,7 @@ class DrbdModelIT extends Scenario {
     void theModelPredictsTheKernel() {
         create(ManualDrbd.onDisks(MEBIBYTES));
         skipsAResyncIfTheSourceFailsAtItsStart();
-        thawsIfTheDiskFailsWithTheLink();
+        stallsIfTheDiskFailsWithTheLink();
         resumesHeldWritesAndResyncs();
         losesBothDisksInTurn();
     }
@@ -44,12 +44,11 @@ class DrbdModelIT extends Scenario {
         write();
     }
 
-    private void thawsIfTheDiskFailsWithTheLink() {
+    private void stallsIfTheDiskFailsWithTheLink() {
         begin();
         hold();
         breakMetadata();
         unplug();
-        write();
         plug();
     }
 
@@ -73,6 +72,8 @@ class DrbdModelIT extends Scenario {
             resourceOf(member).failDisk();
             write();
         }
+        admin(a, "resume-io", Resource::resume);
+        a.sh("while pgrep -x dd; do sleep 0.1; done");
         admin(a, "secondary", Resource::demote);
         for (Node member : List.of(a, b)) {
             member.disk().repair();
@@ -95,7 +96,9 @@ class DrbdModelIT extends Scenario {
                     + " handlers { fence-peer \"exit 1\"; }/' " + ManualDrbd.FILE
                     + "; drbdadm down r0; drbdadm create-md --force r0");
         }
-        cluster.members().forEach(member -> member.sh("drbdadm up r0"));
+        cluster.members()
+                .forEach(member ->
+                        member.sh("drbdadm up r0; drbdsetup resource-options r0 --on-no-data-accessible=suspend-io"));
         a.sh("drbdadm wait-connect r0; drbdadm new-current-uuid --clear-bitmap r0");
         model = new Kernels();
         compare("the start");
@@ -134,9 +137,12 @@ class DrbdModelIT extends Scenario {
     }
 
     private void write() {
-        String result =
-                a.sh("dd if=/dev/zero of=/dev/drbd0 bs=4k count=1 oflag=direct conv=fsync 2>/dev/null && echo ok || :");
-        assertThat(result.contains("ok")).as("the write succeeds").isEqualTo(model.a.write());
+        String write = "dd if=/dev/zero of=/dev/drbd0 bs=4k count=1 oflag=direct conv=fsync";
+        if (model.a.write()) {
+            a.sh(write);
+        } else {
+            a.spawn(write);
+        }
         compare("a write");
     }
 
@@ -173,6 +179,7 @@ class DrbdModelIT extends Scenario {
                         now.isConnected() ? now.peerDisk() : Disk.UNKNOWN,
                         now.replication(),
                         now.frozen() ? "frozen" : "not frozen",
+                        now.stalled() ? "stalled" : "not stalled",
                         "wrote alone: " + wroteAlone)
                 .toString();
     }

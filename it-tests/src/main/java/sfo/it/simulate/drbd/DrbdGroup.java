@@ -255,6 +255,7 @@ final class DrbdGroup {
 
     boolean isHealthy() {
         return serving
+                && !owner.resource.stalled
                 && owner.facts().is(DrbdStatus::isEqual)
                 && owner.observe().sync() == Sync.REPLICATING
                 && standby().observe().sync() == Sync.REPLICATING;

@@ -42,10 +42,16 @@ public final class Kernels {
 
     /** Cuts the link while a write is on its way. */
     public void unplug() {
+        unplug(() -> {});
+    }
+
+    /** @param unnoticed what happens before the kernels notice the cut */
+    public void unplug(Runnable unnoticed) {
         plugged = false;
+        a.writeLocally();
+        b.writeLocally();
+        unnoticed.run();
         if (a.isConnected()) {
-            a.writeLocally();
-            b.writeLocally();
             dropLink(Optional.empty());
         }
     }
@@ -167,9 +173,13 @@ public final class Kernels {
         for (Resource resource : List.of(a, b)) {
             resource.connection = Connection.CONNECTED;
             resource.discards = false;
-            if (resource.frozen && resource.peer().isAttached()) {
+            if ((resource.frozen || resource.stalled) && resource.peer().isAttached()) {
                 resource.peer().store(resource.held, !resource.isAttached());
+            } else if (resource.stalled) {
+                // The replica answers with an error. I4 does not cover that after the primary's disk has failed.
+                resource.held = 0;
             }
+            resource.stalled = false;
             resource.thaw();
         }
     }

@@ -17,6 +17,10 @@ public final class Resource {
     boolean up;
     boolean primary;
     boolean frozen;
+    boolean stalled;
+    /** {@code on-no-data-accessible suspend-io} */
+    boolean stallsWithoutData = true;
+
     boolean discards;
     /** Whether the handler waits to disconnect a primary that ends its freeze by itself. */
     boolean hangsUpAtThaw;
@@ -61,6 +65,7 @@ public final class Resource {
                         0,
                         true,
                         frozen,
+                        stalled,
                         "100"))
                 : Optional.empty();
     }
@@ -96,6 +101,7 @@ public final class Resource {
     public void stop() {
         primary = false;
         frozen = false;
+        stalled = false;
         fencing = false;
         held = 0;
         disk = Disk.DISKLESS;
@@ -148,7 +154,7 @@ public final class Resource {
 
     /** Returns whether the write was acknowledged. */
     public boolean write() {
-        if (!primary || frozen || readable().isEmpty()) {
+        if (!primary || frozen || stalled || readable().isEmpty()) {
             return false;
         }
         long block = kernels.nextBlock();
@@ -178,7 +184,8 @@ public final class Resource {
 
     /** {@code resume-io} */
     public void resume() {
-        if (frozen) {
+        if (frozen || stalled) {
+            stalled = false;
             thaw();
             startGeneration();
         }
@@ -187,12 +194,20 @@ public final class Resource {
     void thaw() {
         hangsUpAtThaw = false;
         frozen = false;
-        kernels.acknowledged |= held;
-        held = 0;
+        if (!stalled) {
+            kernels.acknowledged |= held;
+            held = 0;
+        }
+    }
+
+    /** sanitize_state */
+    private void stallWithoutData() {
+        stalled |= stallsWithoutData && primary && readable().isEmpty();
     }
 
     /** @param peerWas the state of the peer's disk on the connection */
     void onLinkLost(Disk peerWas) {
+        stallWithoutData();
         if (primary && isAttached() && fencing && peerWas != Disk.INCONSISTENT && peerWas != Disk.OUTDATED) {
             frozen = true;
         } else if (primary) {
@@ -203,7 +218,7 @@ public final class Resource {
         tryToFence();
     }
 
-    /** conn_try_outdate_peer: a primary without a disk fences nobody, and completes its held writes. */
+    /** conn_try_outdate_peer: a primary without a disk fences nobody, and ends its freeze. */
     private void tryToFence() {
         if (frozen && !isAttached()) {
             connection = hangsUpAtThaw ? Connection.STAND_ALONE : connection;
@@ -257,6 +272,7 @@ public final class Resource {
         if (isConnected()) {
             replication = Replication.ESTABLISHED;
         }
+        stallWithoutData();
         onDiskFailure.run();
         if (isConnected()) {
             peer().onPeerDiskless();
@@ -268,6 +284,7 @@ public final class Resource {
         if (disk == Disk.OUTDATED) {
             setDisk(Disk.UP_TO_DATE);
         }
+        stallWithoutData();
         if (primary || peer().primary) {
             startGeneration();
         }

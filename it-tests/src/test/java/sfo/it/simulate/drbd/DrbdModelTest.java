@@ -24,7 +24,6 @@ import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.drbd.rules.Observation;
 import sfo.ops.volume.drbd.rules.Rule;
 import sfo.ops.volume.state.MirrorRecord;
-import sfo.protocol.model.MirrorState.Sync;
 
 /** Runs the DRBD rules under every pair of faults, and shows that the model catches the decisions of release 0.3.0. */
 class DrbdModelTest {
@@ -87,6 +86,10 @@ class DrbdModelTest {
                         "metadata of " + name,
                         group -> member.apply(group).resource.breakMetadata(),
                         repair),
+                new Fault<>(
+                        "link, and at once the disk of " + name,
+                        group -> group.kernels.unplug(member.apply(group).resource::failDisk),
+                        repair.andThen(group -> group.kernels.plug())),
                 new Fault<>(
                         "agent of " + name,
                         group -> member.apply(group).agentRuns = false,
@@ -176,23 +179,21 @@ class DrbdModelTest {
     }
 
     @Test
-    void catchesAFrozenPrimaryWhoseWritesCountAsUnknownToClients() {
-        Engine engine = new Engine(
-                true,
-                changing(
-                        Observation.class,
-                        facts -> Optional.of(Decision.keep(facts).set(Marker.DISCARDABLE))
-                                .filter(any -> facts.record().sync() == Sync.REPLICATING
-                                        && !facts.has(Marker.DETACHED)
-                                        && facts.is(
-                                                now -> now.isPrimary() && now.isDetached() && !now.isConnected()))));
-        assertCaught(engine, Script.RESYNC, DrbdGroup.DISCARDED, "metadata of a", "the owner, with a failover");
-    }
-
-    @Test
     void catchesAReplicaThatWaitsForItsFailedPrimaryToRetryItsDisk() {
         Engine engine = new Engine(true, changing(DiskRetry.class, facts -> Optional.of(Decision.keep(facts))));
         assertCaught(engine, Script.RESTART_AND_MOVE, DrbdGroup.STUCK, "disk of a", "disk of b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void catchesAPrimaryThatCompletesRequestsWithoutDiskOrLink(boolean holdsWrites) {
+        DrbdGroup group = new DrbdGroup(Engine.PRODUCT, holdsWrites);
+        group.runAgents();
+        group.a.resource.stallsWithoutData = false;
+        group.kernels.unplug(group.a.resource::failDisk);
+        group.a.resource.repairDisk();
+        group.kernels.plug();
+        assertThatThrownBy(group::checkRecovery).hasMessage(DrbdGroup.OLDER_DATA);
     }
 
     @Test

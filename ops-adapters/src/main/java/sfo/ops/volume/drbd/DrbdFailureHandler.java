@@ -24,15 +24,14 @@ record DrbdFailureHandler(DrbdVolume side, Volume volume) {
 
     /**
      * On DRBD 8.4 the script must never wait for drbdsetup. A command can hold the kernel's netlink lock while it waits for
-     * the thread that waits for this script. So the status comes from /proc, and the disconnect runs in the background.
+     * the thread that waits for this script. So the status comes from /proc, and all commands run in the background.
      */
     private static final String SCRIPT = """
             status() {
-                while read -r number cs ro ds flags; do
+                while read -r number cs ro ds _; do
                     case $number$cs in version:9*) drbdsetup events2 --now "$resource" ;; esac
                     [ "$number" = "$minor:" ] || continue
                     echo "resource name:$resource role:${ro#ro:} connection:${cs#cs:} peer-disk:${ds#*/}"
-                    case $cs/${flags##* } in cs:Connected/*) ;; */s*) echo " suspended:fencing" ;; esac
                 done <"$driver"
             }
             mark() { echo "$2" >"$1" && sync "$1" "${1%/*}"; }
@@ -45,15 +44,15 @@ record DrbdFailureHandler(DrbdVolume side, Volume volume) {
             case $now in *"resource name:$resource role:Secondary"*) exit 0 ;; esac
             case $now in *peer-disk:UpToDate*) same_link && mark "$detached" "$detached_text" && exit 0 ;; esac
             mark "$alone" "$alone_text"
-            # A disconnect would acknowledge held writes. If DRBD is about to do that itself, the link must stay down.
+            # A disconnect would end a freeze. If DRBD is about to do that itself, the link must stay down.
+            frozen=
             for _ in $(seq 100); do
-                case $now in
-                *" suspended:fencing"* | *,fencing*) sleep 0.05 ;;
-                *connection:StandAlone*) exit 0 ;;
+                case $now in *connection:Connected*) ;; *) now=$(drbdsetup events2 --now "$resource") ;; esac
+                case $frozen/$now in
+                *" suspended:fencing"* | *,fencing*) frozen=yes now= && sleep 0.05 ;;
+                *connection:StandAlone* | yes/*connection:Connected*) exit 0 ;;
                 *) exec drbdadm disconnect --force "$resource" ;;
                 esac
-                now=$(status)
-                case $now in *connection:Connected*) exit 0 ;; esac
             done </dev/null >/dev/null 2>&1 &
             case $now in *connection:Connected*) ;; *) exit 0 ;; esac
             for _ in $(seq 100); do

@@ -275,7 +275,8 @@ public record DrbdFiles(
                 """
             # Written by simple-failover. Changes are overwritten.
             # Peer: %s
-            resource "%s" {%s
+            resource "%s" {
+              options {%s on-no-data-accessible suspend-io; }
               handlers {
                 fence-peer "exit 1";
                 local-io-error "/bin/sh '%s'";
@@ -309,7 +310,7 @@ public record DrbdFiles(
             """,
                 peer,
                 DrbdVolume.resource(volume),
-                version9 ? "\n  options { auto-promote no; }" : "",
+                version9 ? " auto-promote no;" : "",
                 handlerFile(volume),
                 secretOfPair(volume, secret, pair),
                 version9 ? "\n    " + fencing : "",

@@ -86,8 +86,12 @@ final class DrbdHealth implements VolumeHealth {
                             + "; clients are served from the replica"));
         }
         if (status.isDetached() || (status.isPrimary() && !status.isConsistent())) {
+            String text = disk + " has failed: DRBD reports " + status.disk();
+            // Stalled requests block an operation that is stuck, until cutOff ends them.
             return Optional.of(
-                    Fault.Kind.DISK.fails(volume.name(), disk + " has failed: DRBD reports " + status.disk()));
+                    symptom == Symptom.STUCK && status.stalled()
+                            ? Fault.Kind.DISK.hangs(volume.name(), text)
+                            : Fault.Kind.DISK.fails(volume.name(), text));
         }
         boolean progresses = backing.map(DiskProbe::hasProgressed).orElse(true);
         if (progresses || symptom == Symptom.NONE) {
@@ -142,7 +146,8 @@ final class DrbdHealth implements VolumeHealth {
                 LOG.warn("Detaching the hung disk of volume {} by force", volume.name());
                 side.detached.set();
                 side.admin(volume, call, "detach", "--force");
-            } else if (!now.get().isConsistent() && !now.get().isConnected()) {
+            } else if (now.get().stalled()
+                    || (!now.get().isConsistent() && !now.get().isConnected())) {
                 new DrbdHost(side, volume, call).apply(new Thaw());
             } else {
                 waits = hung;

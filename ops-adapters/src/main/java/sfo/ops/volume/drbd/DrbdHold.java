@@ -92,11 +92,12 @@ final class DrbdHold {
         } else if (armed.isEmpty()) {
             DrbdSettings running = side.running(volume, call);
             armed = Optional.of(running.fences());
-            lacksHandler = !running.callsHandler();
+            lacksHandler = !running.handlesDiskFailures();
             side.publish(volume);
         }
         // New options are written to the disk, which may hang while the primary is frozen.
         if (lacksHandler && !now.isDetached() && !now.frozen()) {
+            side.admin(volume, call, "--", "--on-no-data-accessible=suspend-io", "resource-options");
             side.admin(
                     volume,
                     call,

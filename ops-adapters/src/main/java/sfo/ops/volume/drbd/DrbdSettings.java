@@ -31,6 +31,7 @@ record DrbdSettings(boolean version9, List<DrbdPeer> peers) {
             "quorum",
             "on-no-quorum",
             "on-io-error",
+            "on-no-data-accessible",
             "disk-flushes",
             "md-flushes");
 
@@ -76,9 +77,11 @@ record DrbdSettings(boolean version9, List<DrbdPeer> peers) {
         return peers.stream().allMatch(peer -> peer.value("fencing").equals("resource-and-stonith"));
     }
 
-    /** Whether the kernel runs the {@link DrbdFailureHandler}. */
-    boolean callsHandler() {
-        return peers.stream().allMatch(peer -> peer.value("on-io-error").equals("call-local-io-error"));
+    /** Whether the kernel runs the {@link DrbdFailureHandler}, and holds the requests that no disk can serve. */
+    boolean handlesDiskFailures() {
+        return peers.stream()
+                .allMatch(peer -> peer.value("on-io-error").equals("call-local-io-error")
+                        && peer.value("on-no-data-accessible").equals("suspend-io"));
     }
 
     List<DrbdPeer> replicas(Volume volume) {

@@ -243,7 +243,7 @@ class DrbdDiskTest extends Sandbox {
         connected("Primary", "UpToDate", "Secondary", "UpToDate");
         assertThat(sync()).isEqualTo(Sync.REPLICATING);
         assertThat(sync()).isEqualTo(Sync.REPLICATING);
-        assertThat(words).containsOnlyOnce("--on-io-error=call-local-io-error");
+        assertThat(words).containsOnlyOnce("--on-io-error=call-local-io-error", "--on-no-data-accessible=suspend-io");
         assertThat(side.files().handlerFile(managed)).exists();
     }
 

@@ -44,9 +44,10 @@ class DrbdFailureHandlerTest {
     /** A freeze ends at the script's first pause, as when DRBD ends it by itself. */
     private static final String RUN = """
             cd "$0"
-            echo 'touch asked; cat status' >drbdsetup
-            printf %s 'touch cut; sed -i -E "s/(connection|cs):[A-Za-z]*/\\1:StandAlone/" status driver' >drbdadm
-            echo 'sed -i "s/suspended:fencing/suspended:no/; s/ s-/ r-/" status driver' >sleep
+            echo '[ /dev/stderr -ef /dev/null ] || touch awaited; cat status' >drbdsetup
+            echo 'grep -q fencing status && touch thawed' >drbdadm
+            printf %s 'touch cut; sed -i -E "s/(connection|cs):[A-Za-z]*/\\1:StandAlone/" status driver' >>drbdadm
+            echo 'sed -i "s/suspended:.*fencing/suspended:no-data/" status' >sleep
             chmod +x drbdsetup drbdadm sleep
             # The pipe stays open until the script's background job has ended.
             PATH=$PWD:$PATH sh "$1" 3>&1 | cat
@@ -61,7 +62,9 @@ class DrbdFailureHandlerTest {
         "Primary,   no,      Connected,  UpToDate,     false, FAILED_ALONE, true",
         "Primary,   no,      Connected,  Inconsistent, true,  FAILED_ALONE, true",
         "Primary,   no,      Connecting, DUnknown,     false, FAILED_ALONE, true",
+        "Primary,   no-data, Connecting, DUnknown,     false, FAILED_ALONE, true",
         "Primary,   fencing, Connecting, DUnknown,     false, FAILED_ALONE, true",
+        "Primary,   'no-data,fencing', Connecting, DUnknown, false, FAILED_ALONE, true",
         "Secondary, no,      Connected,  UpToDate,     true,  ,             false"
     })
     void aPrimaryContinuesOnlyOnTheLinkThatWasSeenUpToDate(
@@ -85,8 +88,9 @@ class DrbdFailureHandlerTest {
             assertThat(runHandler(root, sameLink))
                     .containsExactlyElementsOf(Stream.ofNullable(marker).toList());
             assertThat(Files.exists(root.resolve("cut"))).isEqualTo(cut);
-            assertThat(Files.exists(root.resolve("asked")))
-                    .as("drbdsetup deadlocks on DRBD 8.4")
+            assertThat(root.resolve("thawed")).as("a disconnect ends a freeze").doesNotExist();
+            assertThat(Files.exists(root.resolve("awaited")))
+                    .as("waiting for drbdsetup deadlocks on DRBD 8.4")
                     .isEqualTo(version9);
         }
     }

@@ -34,6 +34,7 @@ class DrbdHealthTest {
                 0,
                 true,
                 false,
+                false,
                 "");
     }
 

@@ -69,6 +69,7 @@ public final class DrbdEvents {
                 1024 * Long.parseLong(said.getOrDefault("device size", "0")),
                 !"no".equals(said.get("device quorum")),
                 said.getOrDefault("resource suspended", "").contains("fencing"),
+                said.getOrDefault("resource suspended", "").contains("no-data"),
                 said.getOrDefault("device minor", "")));
     }
 

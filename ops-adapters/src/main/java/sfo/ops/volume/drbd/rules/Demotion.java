@@ -39,7 +39,7 @@ public record Demotion(boolean keepsRole, boolean served) implements Rule {
     }
 
     private static boolean isHeld(DrbdFacts facts) {
-        return facts.isManaged() && facts.is(now -> now.isPrimary() && now.frozen());
+        return facts.isManaged() && facts.is(now -> now.isPrimary() && (now.frozen() || now.stalled()));
     }
 
     private boolean restoresPrior(DrbdFacts facts) {

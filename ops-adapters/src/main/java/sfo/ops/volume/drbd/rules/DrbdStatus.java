@@ -10,6 +10,7 @@ import sfo.protocol.model.ResyncProgress;
  * @param bytes the size of the device
  * @param quorum false only if DRBD 9 reports that quorum is lost
  * @param frozen whether I/O is suspended because the replica was lost
+ * @param stalled whether I/O is suspended because no disk that can be reached is up to date
  */
 public record DrbdStatus(
         boolean isPrimary,
@@ -22,6 +23,7 @@ public record DrbdStatus(
         long bytes,
         boolean quorum,
         boolean frozen,
+        boolean stalled,
         String minor) {
 
     /** {@code CHANGING} stands for the short states between the others. */

@@ -41,7 +41,7 @@ public record Observation() implements Rule {
                     : decision.set(Marker.DETACHED);
         }
         if (mustStayDisconnected(facts) && record.role() == Role.PRIMARY && !facts.has(Marker.DISCARDABLE)) {
-            // DRBD ends a freeze by itself when the disk has failed, and acknowledges the writes that reached the disk.
+            // Without a freeze, nothing shows that the writes since the loss of the replica were all held.
             return decision.store(facts.entering(Role.PRIMARY, Sync.SOLO));
         }
         if (now.isDetached() && record.role() == Role.SECONDARY && record.sync() == Sync.REPLICATING) {
@@ -68,7 +68,7 @@ public record Observation() implements Rule {
 
     /**
      * Whether this primary has lost its disk while its replica may be stale. Over a connection, DRBD would serve the
-     * stale data. A frozen primary is left alone, because a disconnect would acknowledge its held writes.
+     * stale data. A frozen primary is left alone, because a disconnect would end the freeze.
      */
     public static boolean mustStayDisconnected(DrbdFacts facts) {
         return facts.is(now -> now.isPrimary() && now.isDetached() && !now.frozen())

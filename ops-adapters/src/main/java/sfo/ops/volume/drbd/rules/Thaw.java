@@ -2,7 +2,7 @@ package sfo.ops.volume.drbd.rules;
 
 import sfo.protocol.model.MirrorState.Sync;
 
-/** Ends the freeze of a primary that no client can reach any more, so that its volume can be released. */
+/** Ends the freeze or stall of a primary that no client can reach any more, so that its volume can be released. */
 public record Thaw() implements Rule {
     @Override
     public Decision decide(DrbdFacts facts) {
