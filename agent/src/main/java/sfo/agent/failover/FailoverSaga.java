@@ -444,7 +444,7 @@ public final class FailoverSaga extends EventSourcedBehavior<FailoverSaga.Comman
                         ? runner.drain(saga, step, () -> released)
                         : CompletableFuture.completedFuture(step);
         context.pipeToSelf(
-                drained.thenCompose(next -> runner.release(saga, next, state.goesBackTo(next))),
+                drained.thenCompose(next -> runner.release(saga, state.plan(), next, state.goesBackTo(next))),
                 (o, e) -> new Submit(
                         e == null
                                 ? new SagaInput.Reverted(step.id(), o.error(), o.millis(), o.evicted())

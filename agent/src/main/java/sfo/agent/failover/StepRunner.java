@@ -17,14 +17,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
+import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Phase;
+import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 
@@ -217,7 +220,7 @@ public final class StepRunner implements AutoCloseable {
     /**
      * Like {@link #revert}, but first disconnects failed volumes, because processes blocked on them cannot be stopped.
      */
-    CompletionStage<Outcome> release(String saga, Step step, Facts before) {
+    CompletionStage<Outcome> release(String saga, Plan plan, Step step, Facts before) {
         if (step.phase() == Phase.OPEN
                 || step.phase() == Phase.SERVICES
                 || step.resource().isProof()) {
@@ -236,7 +239,7 @@ public final class StepRunner implements AutoCloseable {
                 .thenCompose(outcome -> outcome.error().isEmpty()
                         ? CompletableFuture.completedFuture(outcome)
                         : blocking(() -> {
-                            freeHungVolumes(saga, step);
+                            freeHungVolumes(saga, plan, step);
                             return outcome;
                         }));
     }
@@ -257,9 +260,14 @@ public final class StepRunner implements AutoCloseable {
      * Kills or disconnects hung daemons and disks, which would otherwise fail every retry. The health probes cannot do
      * this, because they do not run during an operation.
      */
-    private void freeHungVolumes(String saga, Step step) {
+    private void freeHungVolumes(String saga, Plan plan, Step step) {
+        List<Volume> volumes = plan.steps().stream()
+                .flatMap(each ->
+                        each.resource() instanceof Resource.OfVolume of ? Stream.of(of.volume()) : Stream.empty())
+                .distinct()
+                .toList();
         try {
-            host.health().freeHungVolumes(step.resource().group(), Call.of(tag(saga, step), Duration.ofMinutes(1)));
+            host.health().freeHungVolumes(plan.group(), volumes, Call.of(tag(saga, step), Duration.ofMinutes(1)));
         } catch (HostException e) {
             log.warn("{}: cannot free a hung volume: {}", saga, e.getMessage());
         }

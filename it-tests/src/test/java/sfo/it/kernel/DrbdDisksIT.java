@@ -342,6 +342,24 @@ class DrbdDisksIT extends Scenario {
         cluster.awaitMirrors(b, a);
     }
 
+    @Test
+    void aRestartedAgentReleasesAVolumeThatHasNoDiskAndNoLink() {
+        serveTank();
+        a.killAgent();
+        a.disk().failWrites();
+        records.writeAndVerify(a);
+        lan().isolate(a);
+        startWrite(a);
+        assertWriteWaits(a);
+        b.sfo.whenReady("failover demo --override", "a is unplugged");
+        records.writeAndVerify(b);
+
+        a.disk().repair();
+        lan().heal();
+        cluster.start();
+        failBackAndVerify();
+    }
+
     private void serveTank() {
         serve(Machines.withDisks(32));
         a.sfo.must("cdp create demo/tank --engine drbd"

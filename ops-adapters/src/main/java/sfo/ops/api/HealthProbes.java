@@ -60,4 +60,9 @@ public interface HealthProbes {
      * Call only after the failover addresses are down.
      */
     default void freeHungVolumes(String group, Call call) throws HostException {}
+
+    /** @param volumes the volumes to free if the group has not been probed since the agent started */
+    default void freeHungVolumes(String group, List<Volume> volumes, Call call) throws HostException {
+        freeHungVolumes(group, call);
+    }
 }

@@ -3,6 +3,7 @@ package sfo.ops.health;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import sfo.ops.volume.VolumeHealth.Symptom;
 import sfo.ops.volume.fs.FileSystemCheck;
 import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeProgress;
 
@@ -111,18 +113,7 @@ public final class HostHealth implements HealthProbes {
     private Watched watch(GroupDefinition group, Optional<String> term, Optional<Watched> last) {
         Map<String, VolumeWatch> volumes = new LinkedHashMap<>();
         for (Volume volume : group.volumes()) {
-            volumes.put(
-                    volume.name(),
-                    new VolumeWatch(
-                            parts.exec,
-                            volume,
-                            parts.mountPoints.apply(group.name(), volume.name()),
-                            group.shares(),
-                            parts.backEnds.apply(group.name(), volume),
-                            Optional.of(volume)
-                                    .filter(it -> term.isPresent() && it.kind().mirrorsBlocks())
-                                    .map(it ->
-                                            new DiskProgress(it.fileSystem(), parts.disks.apply(group.name(), it)))));
+            volumes.put(volume.name(), watch(group.name(), volume, group.shares(), term.isPresent()));
         }
         volumes.forEach((name, volume) -> {
             // A restarted agent does not know when the disks were last used, so it assumes that they have spun down.
@@ -134,6 +125,18 @@ public final class HostHealth implements HealthProbes {
             }
         });
         return new Watched(group, term, volumes, new ServerProbes(group));
+    }
+
+    private VolumeWatch watch(String group, Volume volume, List<Share> shares, boolean served) {
+        return new VolumeWatch(
+                parts.exec,
+                volume,
+                parts.mountPoints.apply(group, volume.name()),
+                shares,
+                parts.backEnds.apply(group, volume),
+                Optional.of(volume)
+                        .filter(it -> served && it.kind().mirrorsBlocks())
+                        .map(it -> new DiskProgress(it.fileSystem(), parts.disks.apply(group, it))));
     }
 
     private static List<Fault> unused(Watched watched, Call call) throws HostException {
@@ -203,13 +206,21 @@ public final class HostHealth implements HealthProbes {
 
     @Override
     public void freeHungVolumes(String group, Call call) throws HostException {
+        freeHungVolumes(group, List.of(), call);
+    }
+
+    @Override
+    public void freeHungVolumes(String group, List<Volume> volumes, Call call) throws HostException {
         Watched watched = groups.get(group);
-        if (watched != null) {
-            long deadline = System.nanoTime() + HANG_LIMIT.toNanos();
-            Duration limit = call.left();
-            for (VolumeWatch volume : watched.volumes.values()) {
-                volume.freeIfHungUntil(deadline, Call.of(call.tag(), limit));
-            }
+        Collection<VolumeWatch> watches = watched != null
+                ? watched.volumes.values()
+                : volumes.stream()
+                        .map(volume -> watch(group, volume, List.of(), false))
+                        .toList();
+        long deadline = System.nanoTime() + HANG_LIMIT.toNanos();
+        Duration limit = call.left();
+        for (VolumeWatch volume : watches) {
+            volume.freeIfHungUntil(deadline, Call.of(call.tag(), limit));
         }
     }
 
