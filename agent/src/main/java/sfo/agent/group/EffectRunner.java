@@ -188,14 +188,14 @@ final class EffectRunner {
                         a.requestId(),
                         a.request(),
                         Optional.ofNullable(assessed),
-                        error == null ? "" : message(error))));
+                        error == null ? "" : Failures.why(error))));
     }
 
     private void fence(MemberEffect.Fence a) {
         around.runner()
                 .blocking(() -> around.host().fences().switchOff(a.appliance()))
                 .whenComplete((found, error) -> {
-                    String detail = error == null ? found.detail() : message(error);
+                    String detail = error == null ? found.detail() : Failures.why(error);
                     // Log the result here. If the lease has expired meanwhile, the failover has gone ahead and ignores
                     // the result.
                     log.info("The fence device of {} reported: {}", a.appliance(), detail);
@@ -222,7 +222,7 @@ final class EffectRunner {
                         probe(a, false);
                     } else {
                         if (error != null) {
-                            log.warn("failed to probe appliance {}: {}", a.appliance(), message(error));
+                            log.warn("failed to probe appliance {}: {}", a.appliance(), Failures.why(error));
                         }
                         comesIn.accept(
                                 new Input.Probed(a.appliance(), error == null && Verdict.DEAD.isOf(dossier), began));
@@ -243,7 +243,7 @@ final class EffectRunner {
                     return targets;
                 })
                 .whenComplete((targets, error) -> comesIn.accept(new Input.TargetsOpened(
-                        a.offer(), error == null ? targets : List.of(), error == null ? "" : message(error))));
+                        a.offer(), error == null ? targets : List.of(), error == null ? "" : Failures.why(error))));
     }
 
     /** Throws unless the mirror stopped cleanly, because only a clean stop leaves the two replicas identical (I4). */
@@ -262,7 +262,8 @@ final class EffectRunner {
                 .toCompletableFuture()
                 .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(e -> List.of(ReasonCode.LOOK_FAILED.blocks(
-                        "failed to inspect the mounts on " + me.self() + ": " + message(e), "run the command again")))
+                        "failed to inspect the mounts on " + me.self() + ": " + Failures.why(e),
+                        "run the command again")))
                 .thenAccept(found -> comesIn.accept(new Input.MountsInspected(a.requestId(), found)));
     }
 
@@ -296,7 +297,7 @@ final class EffectRunner {
                 })
                 .whenComplete((done, error) -> {
                     if (error != null) {
-                        log.warn("failed to renew the lease of group {}: {}", me.group(), message(error));
+                        log.warn("failed to renew the lease of group {}: {}", me.group(), Failures.why(error));
                     }
                 });
     }
@@ -317,13 +318,8 @@ final class EffectRunner {
                 comesIn.accept(new Input.Connected(found));
                 // A rejected task only means that the agent has stopped, so it is not logged.
             } else if (!(error instanceof RejectedExecutionException)) {
-                log.warn("failed to list the client connections of group {}: {}", me.group(), message(error));
+                log.warn("failed to list the client connections of group {}: {}", me.group(), Failures.why(error));
             }
         });
-    }
-
-    private static String message(Throwable error) {
-        Throwable e = error.getCause() == null ? error : error.getCause();
-        return e.getMessage() == null ? e.toString() : e.getMessage();
     }
 }

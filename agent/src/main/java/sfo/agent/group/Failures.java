@@ -1,10 +1,14 @@
 package sfo.agent.group;
 
+import static java.util.Objects.requireNonNullElse;
+
 /** Turns the exception of a failed stage into text. */
 public final class Failures {
     private Failures() {}
 
+    /** The message of the cause. If that has none, as after a timeout, the exception's own message or its class. */
     public static String why(Throwable e) {
-        return String.valueOf((e.getCause() == null ? e : e.getCause()).getMessage());
+        Throwable cause = requireNonNullElse(e.getCause(), e);
+        return requireNonNullElse(cause.getMessage(), requireNonNullElse(e.getMessage(), e.toString()));
     }
 }
