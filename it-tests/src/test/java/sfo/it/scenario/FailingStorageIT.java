@@ -3,6 +3,7 @@ package sfo.it.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.parallel.ExecutionMode.CONCURRENT;
 
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,6 +22,7 @@ import sfo.it.cluster.client.Protocol;
 import sfo.it.cluster.client.StockClients;
 import sfo.it.cluster.host.Health;
 import sfo.testing.HostTest;
+import sfo.testing.Invariants;
 import sfo.testing.LongTest;
 
 /** A disk, a storage daemon or a file system of the active appliance fails, on real daemons. */
@@ -29,6 +31,9 @@ import sfo.testing.LongTest;
 @LongTest
 @Execution(CONCURRENT)
 class FailingStorageIT extends Scenario {
+    /** Longer than the built-in mirror waits for a silent replica while no agent runs. */
+    private static final Duration LINK_TIMEOUT = Duration.ofSeconds(15);
+
     static void write(Node node, String file) {
         node.sh("cd %s; echo %s | dd of=%2$s conv=fsync; sync -f .".formatted(TANK, file));
     }
@@ -53,6 +58,36 @@ class FailingStorageIT extends Scenario {
         Health.awaitReplicaVote(cluster, b);
         b.sfo.must("undo demo -y");
         Health.awaitHealthy(a);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"DISK_DEAD", "DISK_HUNG"})
+    void acknowledgesNothingWithoutDiskAndLinkAndARestartedAgentReleasesTheVolume(Fault fault) {
+        serve(localServers().disks(128).automatic());
+        Health.awaitReplicaVote(cluster, a);
+        write(a, "kept");
+        a.sh("dd if=/dev/zero of=" + TANK + "/blocks bs=4k count=2 conv=fsync");
+        a.killAgent();
+        Fault.STORAGE_BLOCKED.inject(cluster, a);
+        String writeBlock = "echo held-write | dd of=" + TANK + "/blocks bs=4k conv=sync,notrunc oflag=direct seek=";
+        a.spawn(writeBlock + "0 && touch /run/acknowledged");
+        until(
+                "the write is on the disk",
+                () -> a.succeeds("dd if=%s bs=1M iflag=direct | grep -qaF held-write"
+                        .formatted(a.disk().device())));
+        fault.inject(cluster, a);
+        a.spawn(writeBlock + "1 && touch /run/acknowledged");
+        b.sfo.awaitServing();
+        Invariants.holdsFor(LINK_TIMEOUT, "no write is acknowledged", () -> !a.succeeds("[ -e /run/acknowledged ]"));
+        write(b, "later");
+
+        cluster.real().network().heal();
+        a.start();
+        a.sfo.awaitState("STANDING_BY");
+        a.disk().repair();
+        Health.awaitReplicaVote(cluster, b);
+        b.sfo.must("undo demo -y");
+        assertThat(a.sh("cd " + TANK + "; cat kept later")).isEqualTo("kept\nlater\n");
     }
 
     @Test
