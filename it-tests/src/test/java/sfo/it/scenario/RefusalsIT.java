@@ -126,7 +126,7 @@ class RefusalsIT extends Scenario {
         for (String command : List.of("check demo", "failover demo")) {
             Reply reply = refused(b, command);
             assertThat(reply.codes()).containsExactly("MIRROR-BEHIND");
-            assertThat(reply.json().at("/reasons/0/text").asText()).contains(since);
+            assertThat(reply.json().at("/reasons/0/text").asText()).contains(since.replaceFirst("\\.\\d+Z", ""));
         }
         b.sfo.must("failover demo --accept-loss");
         embedded().assertServes(b, "on both");
