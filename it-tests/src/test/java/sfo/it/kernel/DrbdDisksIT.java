@@ -360,6 +360,31 @@ class DrbdDisksIT extends Scenario {
         failBackAndVerify();
     }
 
+    @Test
+    void aSuspendedXfsVolumeIsResumedWhileASnapshotWaitsForIt() {
+        serve(Machines.withDisks(320));
+        a.sfo.must("cdp create demo/tank --engine drbd --fs xfs"
+                + Machines.backings(cluster, a.disk().device()));
+        records.writeAndVerify(a);
+        cluster.awaitReady(a);
+
+        a.disk().drive().failWrites((320 << 20) - 4096, 4096);
+        lan().unplug(b, Switch.storage(b));
+        startWrite(a);
+        assertWriteWaits(a);
+        var snapshot = a.sfo.begin("snapshot create tank during");
+        Wait.until("the freeze waits", () -> a.succeeds("pgrep -x fsfreeze"));
+        a.sfo.awaitReason("NOT-SERVED");
+        repairAndResume();
+        assertThat(snapshot.join().exit()).isEqualTo(3);
+
+        lan().heal();
+        cluster.awaitReady(a);
+        a.sfo.must("snapshot create tank after");
+        a.sfo.whenReady("move demo -y");
+        records.verify(b);
+    }
+
     private void serveTank() {
         serve(Machines.withDisks(32));
         a.sfo.must("cdp create demo/tank --engine drbd"
