@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -14,6 +15,7 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -195,6 +197,10 @@ public final class StepRunner implements AutoCloseable {
 
     /** Ends the step's leftover processes, and reverts to {@code before}. */
     public CompletionStage<Outcome> revert(String saga, Step step, Facts before) {
+        return revert(saga, step, before, call -> {});
+    }
+
+    private CompletionStage<Outcome> revert(String saga, Step step, Facts before, Consumer<Call> onStart) {
         List<String> evicted = new CopyOnWriteArrayList<>();
         Consumer<String> onEviction = holder -> {
             log.warn(
@@ -207,6 +213,7 @@ public final class StepRunner implements AutoCloseable {
         return acting(step, true, () -> {
                     host.endOrphans(tag(saga, step), working(saga, step));
                     Call call = working(saga, step);
+                    onStart.accept(call);
                     adapter(step.resource())
                             .revert(
                                     step.resource(),
@@ -235,13 +242,35 @@ public final class StepRunner implements AutoCloseable {
                     }
                     return step;
                 })
-                .thenCompose(next -> revert(saga, next, before))
-                .thenCompose(outcome -> outcome.error().isEmpty()
-                        ? CompletableFuture.completedFuture(outcome)
+                .thenCompose(next -> revertOrFreeVolumes(saga, plan, next, before));
+    }
+
+    /**
+     * Frees hung volumes if the step fails or misses its deadline. A step that is blocked in a system call on such a
+     * volume does not return, even with an error, until the volume is freed.
+     */
+    private CompletionStage<Outcome> revertOrFreeVolumes(String saga, Plan plan, Step step, Facts before) {
+        AtomicReference<Call> call = new AtomicReference<>(call(saga, step));
+        CompletionStage<Outcome> reverted = revert(saga, step, before, call::set);
+        return succeedsInTime(reverted, call::get)
+                .thenCompose(succeeded -> succeeded
+                        ? reverted
                         : blocking(() -> {
-                            freeHungVolumes(saga, plan, step);
-                            return outcome;
-                        }));
+                                    freeHungVolumes(saga, plan, step);
+                                    return step;
+                                })
+                                .thenCompose(freed -> reverted));
+    }
+
+    /** Completes with the outcome or at the call's deadline, which moves while the step makes progress. */
+    private static CompletionStage<Boolean> succeedsInTime(CompletionStage<Outcome> outcome, Supplier<Call> call) {
+        return outcome.thenApply(Optional::of)
+                .toCompletableFuture()
+                .completeOnTimeout(Optional.empty(), call.get().left().toNanos(), TimeUnit.NANOSECONDS)
+                .thenCompose(ended -> ended.isPresent() || call.get().left().isZero()
+                        ? CompletableFuture.completedFuture(
+                                ended.filter(Outcome::ok).isPresent())
+                        : succeedsInTime(outcome, call));
     }
 
     /** See {@link Host#drainClients}. Errors are only logged, because the failover address must go down in any case. */

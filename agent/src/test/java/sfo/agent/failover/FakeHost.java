@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -12,6 +13,7 @@ import java.util.function.Consumer;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.FenceDevices;
+import sfo.ops.api.HealthProbes;
 import sfo.ops.api.Host;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
@@ -21,6 +23,7 @@ import sfo.ops.api.ServiceRuns;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.Mirror;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.Fault;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource;
@@ -38,6 +41,7 @@ final class FakeHost implements Host {
 
     Runnable onAct = () -> {};
     Runnable onLook = () -> {};
+    Runnable onFreeHungVolumes = () -> {};
     /** Whether this fake really kills leftover processes. */
     boolean endsOrphans;
 
@@ -51,6 +55,21 @@ final class FakeHost implements Host {
     @Override
     public List<Adapter<? extends Resource>> adapters() {
         return List.of(new GroupHosts());
+    }
+
+    @Override
+    public HealthProbes health() {
+        return new HealthProbes() {
+            @Override
+            public List<Fault> check(GroupDefinition group, Optional<String> term, boolean now, Call call) {
+                return List.of();
+            }
+
+            @Override
+            public void freeHungVolumes(String group, Call call) {
+                onFreeHungVolumes.run();
+            }
+        };
     }
 
     private void await(String what) throws HostException {

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import sfo.agent.failover.StepRunner.Outcome;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Phase;
+import sfo.protocol.plan.Plan;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Step;
 import sfo.testing.HostTest;
@@ -40,6 +41,23 @@ class StepRunnerTest {
                 assertThat(each.get(20, TimeUnit.SECONDS).ok()).isTrue();
             }
         }
+    }
+
+    @Test
+    void aReleaseThatIsBlockedPastItsDeadlineFreesHungVolumesAndThenEnds() throws Exception {
+        FakeHost host = new FakeHost();
+        CountDownLatch hangs = new CountDownLatch(1);
+        host.held.put("revert one", hangs);
+        host.onFreeHungVolumes = hangs::countDown;
+        host.there.add("one");
+        Step step = new Step("one", Phase.NETWORK, new Resource.GroupHost("one"), List.of(), 50, true);
+        try (StepRunner runner = new StepRunner(host)) {
+            Outcome outcome = runner.release("saga", new Plan("one", "a", "b", List.of(step)), step, Facts.NOTHING)
+                    .toCompletableFuture()
+                    .get(20, TimeUnit.SECONDS);
+            assertThat(outcome.error()).isEmpty();
+        }
+        assertThat(host.there).isEmpty();
     }
 
     /** A killed agent can leave a hung command behind, which would change the host later. */
