@@ -66,19 +66,23 @@ class FailingStorageIT extends Scenario {
         serve(localServers().disks(128).automatic());
         Health.awaitReplicaVote(cluster, a);
         write(a, "kept");
-        a.sh("dd if=/dev/zero of=" + TANK + "/blocks bs=4k count=2 conv=fsync");
+        a.sh("dd if=/dev/zero of=" + TANK + "/counter bs=4k count=1 conv=fsync");
         a.killAgent();
+        a.spawn("""
+                n=1
+                while echo $n | dd of=%s/counter bs=4k conv=sync,notrunc oflag=direct,dsync status=none; do
+                    echo $n >>/run/acknowledged
+                    n=$((n + 1))
+                done""".formatted(TANK));
+        until("a write is acknowledged", () -> a.succeeds("[ -s /run/acknowledged ]"));
         Fault.STORAGE_BLOCKED.inject(cluster, a);
-        String writeBlock = "echo held-write | dd of=" + TANK + "/blocks bs=4k conv=sync,notrunc oflag=direct seek=";
-        a.spawn(writeBlock + "0 && touch /run/acknowledged");
-        until(
-                "the write is on the disk",
-                () -> a.succeeds("dd if=%s bs=1M iflag=direct | grep -qaF held-write"
-                        .formatted(a.disk().device())));
         fault.inject(cluster, a);
-        a.spawn(writeBlock + "1 && touch /run/acknowledged");
         b.sfo.awaitServing();
-        Invariants.holdsFor(LINK_TIMEOUT, "no write is acknowledged", () -> !a.succeeds("[ -e /run/acknowledged ]"));
+        String replicated = b.sh("head -n 1 " + TANK + "/counter").strip();
+        Invariants.holdsFor(
+                LINK_TIMEOUT,
+                "no write after " + replicated + " is acknowledged",
+                () -> a.succeeds("[ $(tail -n 1 /run/acknowledged) -le " + replicated + " ]"));
         write(b, "later");
 
         cluster.real().network().heal();

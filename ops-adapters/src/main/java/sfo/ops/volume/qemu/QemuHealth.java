@@ -52,14 +52,14 @@ final class QemuHealth implements VolumeHealth {
 
     @Override
     public Optional<Fault> diagnose(Symptom symptom, Call call) throws HostException {
-        if (holdsError()) {
-            return Optional.of(heldError(call));
-        }
-        Optional<Fault> fault = findFault(symptom, call);
+        Optional<Fault> fault = holdsError() ? Optional.of(heldError(call)) : findFault(symptom, call);
         if (fault.isEmpty() && symptom == Symptom.NONE) {
             side.errorHold.onDiskWorks();
         }
-        return fault;
+        // Requests can wait although the disk fails at once. They block an operation that is stuck, until cutOff ends
+        // them.
+        boolean blocks = symptom == Symptom.STUCK && (holdsError() || waitsForReplica() || suspect.isPresent());
+        return blocks ? fault.map(found -> found.kind().hangs(volume.name(), found.text())) : fault;
     }
 
     @Override
