@@ -326,6 +326,8 @@ class RestoredMachineIT extends Scenario {
     }
 
     private void writeOn(Node active, Node voter) {
+        // The index of btrfs and ZFS does not start at 0, so a count from 0 could end without any further write.
+        writeUntil(active, active, 1);
         writeUntil(active, voter, active.storedProgress() + 8);
     }
 
