@@ -31,7 +31,7 @@ public final class HostHealth implements HealthProbes {
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(2_900);
     /** How long a health check waits for a probe that it has started. */
     private static final Duration PROMPT = Duration.ofMillis(700);
-    /** How long a storage daemon or disk may hang after a step has failed. */
+    /** How long a storage daemon or disk may hang after a step has failed or missed its deadline. */
     private static final Duration HANG_LIMIT = Duration.ofSeconds(20);
 
     /**

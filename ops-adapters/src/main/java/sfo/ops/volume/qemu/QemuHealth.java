@@ -56,8 +56,8 @@ final class QemuHealth implements VolumeHealth {
         if (fault.isEmpty() && symptom == Symptom.NONE) {
             side.errorHold.onDiskWorks();
         }
-        // Requests can wait although the disk fails at once. They block an operation that is stuck, until cutOff ends
-        // them.
+        // Requests that wait for the replica or a daemon block a release even if the disk is dead rather than hung.
+        // Report a hang, so that the caller disconnects the volume.
         boolean blocks = symptom == Symptom.STUCK && (holdsError() || waitsForReplica() || suspect.isPresent());
         return blocks ? fault.map(found -> found.kind().hangs(volume.name(), found.text())) : fault;
     }
