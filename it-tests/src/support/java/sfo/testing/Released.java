@@ -7,7 +7,8 @@ public enum Released {
     V0_1_0_SNAPSHOT("07dbb01"),
     V0_1_0("4f505b09"),
     V0_2_0("ed114e06"),
-    V0_3_0("636bde93");
+    V0_3_0("636bde93"),
+    V0_4_0("cd0960a4");
 
     public final String commit;
 

@@ -79,6 +79,11 @@ public final class ShareServer {
         return home.resolve("login");
     }
 
+    /** The directory that is shared. */
+    public Path directory() {
+        return home.resolve("files");
+    }
+
     /** The options that make a share the tie-breaker. */
     public String options(String share) {
         return " --tiebreaker smb://" + address + "/" + share + " --tiebreaker-credentials " + credentials();

@@ -48,6 +48,9 @@ public final class FixtureRecorder {
         if (isAfter(Released.V0_2_0)) {
             parts.addAll(List.of("site", "zfs"));
         }
+        if (isAfter(Released.V0_3_0)) {
+            parts.add("tiebreaker");
+        }
         return parts;
     }
 
@@ -68,6 +71,12 @@ public final class FixtureRecorder {
                 try (Cluster cluster =
                         ZfsFixture.spec().beforeStart(release::install).create()) {
                     ZfsFixture.record(cluster, archive);
+                }
+            }
+            case "tiebreaker" -> {
+                try (Cluster cluster =
+                        TiebreakerFixture.spec().beforeStart(release::install).serve()) {
+                    TiebreakerFixture.record(cluster, archive);
                 }
             }
             default -> throw new IllegalArgumentException("part \"" + part + "\": expected one of " + parts());

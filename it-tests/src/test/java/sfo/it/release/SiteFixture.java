@@ -27,7 +27,7 @@ final class SiteFixture {
     static final String VAULT = "/srv/vault";
     static final String SNAPSHOT_LIST = "snapshots.json";
 
-    /** The version of the data in the snapshot {@code monday}. */
+    /** The version of the data in the snapshot {@code monday}. From 0.4.0 on, it is also the first state of each off-site copy. */
     static final int MONDAY = 1;
 
     /** The version in the off-site copies, and in tank's snapshot {@code before-restore-1}. */
@@ -66,10 +66,11 @@ final class SiteFixture {
         a.sfo.must("group set demo --durability client -y");
         String sync = "auto create demo %s --volume %<s --sync --secrets --at @monthly --to %s/%1$s";
         a.sfo.must(sync.formatted("tank", VAULT) + " --delete --keep-deleted 7");
-        a.sfo.must(sync.formatted("docs", "btrfs://" + VAULT));
+        a.sfo.must(sync.formatted("docs", "btrfs://" + VAULT) + " --keep 2");
 
         write(cluster, MONDAY);
         onEachVolume(a, "snapshot create %s monday");
+        onEachVolume(a, "auto run %s");
         write(cluster, COPIED);
         onEachVolume(a, "auto run %s");
         // An enabled service would catch up on its missed runs in the middle of a test.

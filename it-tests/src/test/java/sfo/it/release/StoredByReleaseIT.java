@@ -3,6 +3,7 @@ package sfo.it.release;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -12,11 +13,15 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import sfo.agent.rules.progress.StoredProgress;
 import sfo.it.cluster.EmbeddedCluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
+import sfo.it.cluster.ShareServer;
 import sfo.it.cluster.Shell;
 import sfo.it.cluster.Wait;
+import sfo.it.cluster.client.StockClients;
+import sfo.it.cluster.host.Health;
 import sfo.protocol.json.Json;
 import sfo.testing.HostTest;
 import sfo.testing.LongTest;
@@ -108,6 +113,8 @@ class StoredByReleaseIT extends Scenario {
         SiteFixture.assertServes(cluster, SiteFixture.LATEST);
         JsonNode snapshots = Json.MAPPER.readTree(
                 cluster.folder().resolve(SiteFixture.SNAPSHOT_LIST).toFile());
+        // Sizes are measured, not stored, and change when the images are archived as sparse files.
+        snapshots.forEach(snapshot -> ((ObjectNode) snapshot).remove("bytes"));
         JsonNode listed = a.sfo.must("snapshot list").json();
         snapshots
                 .get(0)
@@ -141,6 +148,56 @@ class StoredByReleaseIT extends Scenario {
             assertThat(restored.path(part)).as(part).isNotEmpty().isEqualTo(before.path(part));
         }
         assertThat(restored.findValues("destination")).hasSize(2).isEqualTo(before.findValues("destination"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "V0_4_0")
+    @HostTest
+    @LongTest
+    @ResourceLock(SITE_DISKS)
+    void anEarlierStateOfEachOffSiteCopyIsRestored(Released release) throws Exception {
+        create(SiteFixture.spec());
+        unpack(release, "site");
+        cluster.start();
+        cluster.awaitReady(a);
+        SiteFixture.mountVault(cluster);
+        restoreFirstState("tank", SiteFixture.VAULT + "/tank");
+        restoreFirstState("docs", "btrfs://" + SiteFixture.VAULT + "/docs");
+        SiteFixture.assertServes(cluster, SiteFixture.MONDAY);
+    }
+
+    private void restoreFirstState(String volume, String copy) {
+        List<String> states =
+                a.sfo.must("restore demo --list --from " + copy).json().findValuesAsText("name");
+        assertThat(states).hasSize(2);
+        a.sfo.must("snapshot restore demo/" + volume + " -y --from " + copy, states.get(0));
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "V0_4_0")
+    @HostTest
+    @LongTest
+    void pairWithATiebreakerKeepsItsRecordsAndFailsOverAutomatically(Released release) throws Exception {
+        create(TiebreakerFixture.spec());
+        JsonNode reported = unpack(release, "tiebreaker");
+        for (Node member : cluster.members()) {
+            // An agent only warns of a progress file that it cannot read, so its start would not show that.
+            String stored = Files.readString(TiebreakerFixture.progressFile(member));
+            StoredProgress progress = Json.readComplete(stored, StoredProgress.class);
+            assertThat(progress.known().volumes()).containsKey("tank");
+            assertThat(Json.MAPPER.readTree(Json.text(progress))).isEqualTo(Json.MAPPER.readTree(stored));
+        }
+        ShareServer nas = cluster.real().nas();
+        String directory = nas.files().get(0);
+        cluster.start();
+        Health.awaitReplicaVote(cluster, b);
+        assertAsReported(b, reported);
+        assertThat(a.sfo.status().codes()).contains("CHANGE-OVERRULED");
+
+        b.cutPower();
+        a.sfo.awaitServing();
+        assertThat(StockClients.of(cluster).nfsRead("n", "file")).isEqualTo(TiebreakerFixture.TEXT);
+        assertThat(nas.files()).allMatch(file -> file.startsWith(directory));
     }
 
     @ParameterizedTest
