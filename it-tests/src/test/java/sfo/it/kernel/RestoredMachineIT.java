@@ -88,11 +88,17 @@ class RestoredMachineIT extends Scenario {
         return backup;
     }
 
+    /** The automatic attempt comes first. A command would end as BUSY while it runs. */
+    private static void refusesEveryFailover(Node standby) {
+        standby.sfo.awaitReason("AUTO-FAILOVER-STOPPED");
+        standby.sfo.awaitCheck(check ->
+                check.codes().contains("MIRROR-BEHIND") && !check.codes().contains("NO-MAJORITY"));
+        standby.sfo.refused("MIRROR-BEHIND", "failover demo -y");
+    }
+
     private void refusesTheStandbyAndRecovers() {
         b.start();
-        b.sfo.awaitCheck(check ->
-                check.codes().contains("MIRROR-BEHIND") && !check.codes().contains("NO-MAJORITY"));
-        b.sfo.refused("MIRROR-BEHIND", "failover demo -y");
+        refusesEveryFailover(b);
         cluster.start();
         awaitProtected(a);
         a.sfo.must("group set demo --auto-failover on");
@@ -299,9 +305,7 @@ class RestoredMachineIT extends Scenario {
         ofStandby.restoreMachine();
         witness.start();
         a.start();
-        a.sfo.awaitCheck(check ->
-                check.codes().contains("MIRROR-BEHIND") && !check.codes().contains("NO-MAJORITY"));
-        a.sfo.refused("MIRROR-BEHIND", "failover demo -y");
+        refusesEveryFailover(a);
         cluster.start();
         cluster.awaitReady(b);
         b.sfo.whenReady("move demo -y --to a");
