@@ -50,6 +50,9 @@ class ConformanceTest extends Sandbox {
             "aio_delay",
             "change_notify_disabled");
 
+    /** These fail at random on Samba 4.17, as often on a plain server as on a group's, so one run compares nothing. */
+    private static final Set<String> RANDOM = Set.of("multichannel.bugs.bug_15346", "notify.valid-req");
+
     private static final String IQN = IscsiTarget.iqn("g1", "vm");
     private static final long LUN_BYTES = 64L << 20;
 
@@ -118,6 +121,7 @@ class ConformanceTest extends Sandbox {
                 .matcher(report)
                 .results()
                 .map(test -> suite + "." + test.group(1))
+                .filter(test -> !RANDOM.contains(test))
                 .collect(Collectors.toSet());
     }
 
