@@ -89,10 +89,24 @@ final class Leftovers {
 
     private static boolean killUsers(Path directory) {
         List<ProcessHandle> users = ProcessHandle.allProcesses()
-                .filter(process -> read("/proc/" + process.pid() + "/cmdline").contains(directory.toString()))
+                .filter(process -> commandLine(process).contains(directory.toString()))
+                .filter(process -> !isStartedByAnotherTest(process, directory))
                 .toList();
         users.forEach(ProcessHandle::destroyForcibly);
         return !users.isEmpty();
+    }
+
+    /**
+     * When a server starts, its script unmounts the volumes of all other tests from the server's view, and so names
+     * their directories. If that command were killed, the server would keep the remaining volumes busy.
+     */
+    private static boolean isStartedByAnotherTest(ProcessHandle process, Path directory) {
+        String parent = process.parent().map(Leftovers::commandLine).orElse("");
+        return NAME.matcher(parent).find() && !parent.contains(directory.toString());
+    }
+
+    private static String commandLine(ProcessHandle process) {
+        return read("/proc/" + process.pid() + "/cmdline");
     }
 
     private static Optional<Path> lastMount(Path directory) throws HostException {
