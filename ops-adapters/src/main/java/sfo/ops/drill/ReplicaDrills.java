@@ -200,6 +200,13 @@ public final class ReplicaDrills implements Drills, AutoCloseable {
         }
     }
 
+    /** Lets drills start again at once, because the group is no longer being promoted here. */
+    void onDemoted(String group) {
+        synchronized (promoted) {
+            promoted.remove(group);
+        }
+    }
+
     @Override
     public void close() {
         watcher.shutdownNow();
