@@ -197,7 +197,7 @@ class StoredByReleaseIT extends Scenario {
         b.cutPower();
         a.sfo.awaitServing();
         assertThat(StockClients.of(cluster).nfsRead("n", "file")).isEqualTo(TiebreakerFixture.TEXT);
-        assertThat(nas.files()).allMatch(file -> file.startsWith(directory));
+        assertThat(nas.files()).isNotEmpty().allMatch(file -> file.startsWith(directory));
     }
 
     @ParameterizedTest
