@@ -113,7 +113,7 @@ final class DatasetVersions implements Versions {
         }
     }
 
-    private static boolean isUnfinished(String name) {
+    static boolean isUnfinished(String name) {
         return name.startsWith(ZfsDataset.SNAPSHOT) && name.endsWith(SnapshotStore.UNFINISHED);
     }
 }

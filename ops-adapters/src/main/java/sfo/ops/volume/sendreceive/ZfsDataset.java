@@ -459,6 +459,27 @@ final class ZfsDataset extends SnapshotStore {
         zfs.needFree(call, "zfs", "destroy", "-d", at(name));
     }
 
+    /**
+     * A replica whose newest snapshot is unfinished rolls back to the one before it. Deleting the snapshot would leave
+     * its data in the dataset, and ZFS would reject every later increment.
+     */
+    @Override
+    void removeUnfinished(Call call) throws HostException {
+        if (names(call).stream().noneMatch(name -> name.endsWith(UNFINISHED))) {
+            return;
+        }
+        List<String> all = all(dataset, call);
+        if (all.size() > 1 && DatasetVersions.isUnfinished(all.get(all.size() - 1)) && isReplica(call)) {
+            zfs.needFree(call, "zfs", "rollback", "-r", dataset + "@" + all.get(all.size() - 2));
+        }
+        super.removeUnfinished(call);
+    }
+
+    /** Unlike a false {@link #exists}, this requires that the dataset is ours and is marked as not written. */
+    private boolean isReplica(Call call) throws HostException {
+        return !isTaken(call) && zfs.find(WRITTEN, dataset, call).equals(Optional.of("no"));
+    }
+
     @Override
     Streaming send(String name, Optional<String> parent) throws HostException {
         List<String> words = new ArrayList<>(List.of("zfs", "send"));

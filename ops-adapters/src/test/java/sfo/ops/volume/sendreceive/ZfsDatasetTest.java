@@ -294,6 +294,41 @@ class ZfsDatasetTest extends Sandbox {
         assertThat(point().resolve("much")).hasBinaryContent(much);
     }
 
+    /** The agent can die, or the link can break, between the end of the stream and the snapshot's renaming. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSnapshotThatArrivedButWasNotFinishedDoesNotBlockReplication(boolean afterForeign) throws Exception {
+        ZfsDataset primary = primary();
+        if (afterForeign) {
+            zfs("zfs", "snapshot", HOME + "@before");
+        }
+        Files.writeString(dir.resolve("other/more"), "more");
+        Optional<String> common = primary.last(call());
+        String name = primary.take(List.of(), call());
+        home.receive(name, command -> feed(primary.send(name, common), command, () -> {}), call());
+
+        home.removeUnfinished(call());
+        primary.removeUnfinished(call());
+        receive(primary, common);
+
+        assertThat(datasets().contains(HOME + "@before")).isEqualTo(afterForeign);
+        home.open(call());
+        assertThat(point().resolve("more")).hasContent("more");
+    }
+
+    @Test
+    void removingAnUnfinishedSnapshotKeepsAPrimarysWrites() throws Exception {
+        written();
+        Files.writeString(point().resolve("second"), "second");
+        String name = home.take(List.of(), call());
+
+        home.removeUnfinished(call());
+
+        assertThat(home.names(call())).doesNotContain(SnapshotStore.unfinished(name));
+        assertThat(home.isAsIn(home.last(call()).orElseThrow(), call())).isFalse();
+        assertThat(point().resolve("second")).hasContent("second");
+    }
+
     @Test
     void aModifiedReplicaReportsTheRollbackCommand() throws Exception {
         ZfsDataset primary = primary();
