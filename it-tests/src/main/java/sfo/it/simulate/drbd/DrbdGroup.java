@@ -23,6 +23,7 @@ final class DrbdGroup {
     static final String DISCARDED = "an acknowledged write was discarded";
     static final String OLDER_DATA = "clients are served older data";
     static final String MIXED = "the copies differ although the group is healthy";
+    static final String UNASKED = "a diverged copy was overwritten without consent";
     static final String STUCK = "the group does not recover: ";
 
     private static final Set<Sync> INTACT = Set.of(Sync.REPLICATING, Sync.LOST, Sync.CLEAN);
@@ -97,8 +98,12 @@ final class DrbdGroup {
         if (primary.sync() == Sync.BLOCKED) {
             owner.apply(new WriteRelease(owner.record.session(), false));
         } else if (primary.sync() == Sync.SOLO && standby.responds()) {
+            int copies = standby.copies;
             if ((consent || standby.observe().sync() != Sync.SOLO) && standby.apply(new Opening(claim))) {
                 owner.resource.listen();
+            }
+            if (!consent && standby.copies > copies) {
+                throw new AssertionError(UNASKED);
             }
         } else if (primary.sync() == Sync.REPLICATING
                 && standby.responds()
@@ -172,6 +177,16 @@ final class DrbdGroup {
     /** Cuts the owner's power, and runs {@code sfo failover --accept-loss} if the standby allows it. */
     void failOver() {
         cutPower(owner);
+        promoteStandby();
+    }
+
+    /** Like {@link #failOver}, but the owner only loses its lease, and steps down. */
+    void failOverFromRunningOwner() {
+        release();
+        promoteStandby();
+    }
+
+    private void promoteStandby() {
         if (standby().responds() && PROMOTABLE.contains(standby().observe().sync())) {
             forfeited |= kernels.acknowledged & ~standby().resource.platter.data;
             handOver(true);

@@ -48,6 +48,8 @@ final class Member implements DrbdExecutor.Host {
     Set<Marker> markers = Set.of();
     /** The writes in split-brain copies. */
     long kept;
+    /** How many split-brain copies were saved. */
+    int copies;
 
     boolean powered = true;
     boolean agentRuns = true;
@@ -182,7 +184,10 @@ final class Member implements DrbdExecutor.Host {
             }
             case HANG_UP -> resource.hangUp();
             case INVALIDATE -> invalidate();
-            case SAVE_SPLIT_BRAIN_COPY -> kept |= resource.platter.data;
+            case SAVE_SPLIT_BRAIN_COPY -> {
+                kept |= resource.platter.data;
+                copies++;
+            }
             case DISABLE_HOLD -> resource.setFencing(false);
             case RESUME_IO -> resource.resume();
             case PROMOTE, PROMOTE_OUTDATED -> require(resource.promote(command == Command.PROMOTE_OUTDATED));

@@ -24,6 +24,7 @@ import sfo.ops.volume.drbd.rules.Marker;
 import sfo.ops.volume.drbd.rules.Observation;
 import sfo.ops.volume.drbd.rules.Rule;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.MirrorState.Sync;
 
 /** Runs the DRBD rules under every pair of faults, and shows that the model catches the decisions of release 0.3.0. */
 class DrbdModelTest {
@@ -103,6 +104,7 @@ class DrbdModelTest {
     private static FaultPairs<DrbdGroup> pairs(Engine engine, Script script, boolean holdsWrites) {
         Stream<Fault<DrbdGroup>> shared = Stream.of(
                 new Fault<>("link", group -> group.kernels.unplug(), group -> group.kernels.plug()),
+                new Fault<>("the owner's lease, with a failover", DrbdGroup::failOverFromRunningOwner, group -> {}),
                 new Fault<>("the owner, with a failover", DrbdGroup::failOver, group -> {
                     group.a.powered = true;
                     group.b.powered = true;
@@ -225,6 +227,26 @@ class DrbdModelTest {
 
         assertThat(group.isHealthy()).isTrue();
         group.checkWrites();
+        group.checkRecovery();
+    }
+
+    @Test
+    void aDivergedCopyWhoseDiskReturnsWaitsForAnOperator() {
+        DrbdGroup group = new DrbdGroup(Engine.PRODUCT, false);
+        group.kernels.unplug();
+        AGENTS.action().accept(group);
+        group.a.resource.failDisk();
+        AGENTS.action().accept(group);
+        group.failOverFromRunningOwner();
+        group.kernels.plug();
+        AGENTS.action().accept(group);
+        assertThat(group.a.observe().sync()).isEqualTo(Sync.FAILED);
+
+        group.a.resource.repairDisk();
+        group.waitAMinute();
+        SETTLE.action().accept(group);
+
+        assertThat(group.a.observe().sync()).isEqualTo(Sync.SOLO);
         group.checkRecovery();
     }
 

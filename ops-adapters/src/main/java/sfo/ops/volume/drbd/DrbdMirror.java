@@ -468,12 +468,14 @@ public final class DrbdMirror implements Mirror, AutoCloseable {
             } catch (HostException e) {
                 side.onInspectionFailed();
                 MirrorRecord is = record.get();
+                // Keep reporting diverged writes, because the agent asks for no consent to overwrite a failed replica.
+                boolean diverged = is.role() != Role.PRIMARY && is.sync() == Sync.SOLO;
                 return new MirrorState(
                         group,
                         volume.name(),
                         is.role(),
                         is.claim(),
-                        Sync.FAILED,
+                        diverged ? Sync.SOLO : Sync.FAILED,
                         Optional.of(is.since()),
                         0,
                         "",

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -17,6 +18,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.volume.state.MirrorRecord;
+import sfo.protocol.model.MirrorState.Role;
 import sfo.protocol.model.MirrorState.Sync;
 import sfo.protocol.model.Volume;
 import sfo.testing.HostTest;
@@ -109,6 +111,19 @@ class DrbdWatchTest {
         }
 
         Invariants.holdsWithin(LIMIT, "the agent is notified", () -> known == Sync.REPLICATING);
+    }
+
+    @Test
+    void aFailedReadDoesNotHideDivergedWrites() throws HostException {
+        DrbdVolume side = mirror.side("g1", "tank");
+        synchronized (side) {
+            failing = true;
+            side.withdrawOffer();
+            side.file.save(side.file.need().as(Role.IDLE, Sync.SOLO, Instant.EPOCH));
+            read();
+            assertThat(failures).hasPositiveValue();
+            assertThat(known).isEqualTo(Sync.SOLO);
+        }
     }
 
     @Test

@@ -31,7 +31,9 @@ public record Opening(Claim claim) implements Rule {
         }
         Decision decision = Observation.noteDisks(facts);
         if (now.isDetached() && facts.isManaged() && facts.has(Condition.RETRY_DUE)) {
-            return decision.run(Command.REATTACH).repeat();
+            // A copy without its disk reports FAILED, so the agent has not asked for consent.
+            Decision reattached = decision.run(Command.REATTACH);
+            return facts.record().sync() == Sync.SOLO ? reattached.refuse(hasOwnWrites(facts)) : reattached.repeat();
         }
         if (now.isDetached() && (facts.isManaged() || !now.isConnected())) {
             return decision.refuse("the disk of volume " + facts.volume().name() + " has failed");
@@ -55,8 +57,7 @@ public record Opening(Claim claim) implements Rule {
         boolean consented = consistent
                 && (record.sync() == Sync.SOLO || (record.role() == Role.PRIMARY && record.sync() != Sync.REPLICATING));
         if (consistent && !consented && hasUnreportedWrites(facts)) {
-            return decision.store(facts.standalone())
-                    .refuse("the replica of volume " + name + " has writes that the primary lacks");
+            return decision.store(facts.standalone()).refuse(hasOwnWrites(facts));
         }
         boolean refused = facts.has(Condition.REFUSED);
         // A restored copy shares its generation identifiers with the other one, so the bitmap misses what differs.
@@ -102,6 +103,10 @@ public record Opening(Claim claim) implements Rule {
                         record.role() == Role.PRIMARY ? Sync.LOST : record.sync(),
                         record.since(),
                         facts.stamp().boot());
+    }
+
+    private static String hasOwnWrites(DrbdFacts facts) {
+        return "the replica of volume " + facts.volume().name() + " has writes that the primary lacks";
     }
 
     static String isPrimary(DrbdFacts facts) {
