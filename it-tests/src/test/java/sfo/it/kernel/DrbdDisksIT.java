@@ -262,6 +262,13 @@ class DrbdDisksIT extends Scenario {
         List.of(a, cluster.node("w")).forEach(Node::start);
         a.sfo.awaitServing();
         records.writeAndVerify(a);
+
+        // Appliance b cannot prove that it has acknowledged nothing alone.
+        cluster.start();
+        a.sfo.awaitReason("MIRROR-DIVERGED");
+        a.sfo.must("undo demo --accept-loss -y");
+        cluster.awaitReady(a);
+        a.sfo.awaitReason("SPLIT-BRAIN-COPY");
     }
 
     @Test

@@ -282,7 +282,7 @@ public enum ReasonCode {
             Weight.LOSSY),
     MIRROR_DIVERGED(
             Area.STORAGE,
-            "The home has writes that the survivor never received",
+            "The standby has writes that the active appliance never received",
             "See [Split brain](../operate/runbook.md#split-brain)",
             Weight.LOSSY),
     MIRROR_FAILED(

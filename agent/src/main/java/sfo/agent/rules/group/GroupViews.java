@@ -86,6 +86,7 @@ public final class GroupViews {
         if (holds) {
             reasons.addAll(UndoRules.holderReadiness(definition, self, k.mirrors(), k.heard(), k.broken()));
             reasons.addAll(SpareRules.unusable(definition, k.replicas()));
+            reasons.addAll(ReplicaRules.diverged(definition, self, k.replicas()));
         } else {
             reasons.addAll(ReplicaRules.unusable(definition.volumes(), Map.of(self, k.mirrors())));
         }

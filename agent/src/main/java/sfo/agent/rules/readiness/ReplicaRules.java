@@ -80,6 +80,31 @@ public final class ReplicaRules {
     }
 
     /**
+     * The standby's copies that are resynced only with an operator's consent. A copy that is still primary is left out,
+     * because it may yet discard its held writes.
+     *
+     * @param reported the states in each member's last heartbeat
+     */
+    public static List<Reason> diverged(GroupDefinition group, String self, Map<String, List<MirrorState>> reported) {
+        return group.standbyOf(self).stream()
+                .flatMap(standby -> reported.getOrDefault(standby, List.of()).stream()
+                        .filter(replica -> replica.sync() == MirrorState.Sync.SOLO
+                                && replica.role() != MirrorState.Role.PRIMARY
+                                && group.volume(replica.volume()).isPresent())
+                        .map(replica -> diverged(group.name(), standby, replica)))
+                .toList();
+    }
+
+    static Reason diverged(String group, String member, MirrorState replica) {
+        return ReasonCode.MIRROR_DIVERGED.lossy(
+                "split brain: " + member + " has writes on volume " + replica.volume() + " since "
+                        + replica.since().map(Object::toString).orElse("an unknown time")
+                        + " that this appliance never received",
+                "to discard those writes (they are saved as a split-brain copy), run: sfo undo " + group
+                        + " --accept-loss");
+    }
+
+    /**
      * Reports a replica as possibly behind if it was written under an older claim. Used when the standby has missed the
      * active appliance's last heartbeat. That heartbeat may have announced that the active appliance is serving without
      * its mirror under a new claim, as it does after a failed handover.

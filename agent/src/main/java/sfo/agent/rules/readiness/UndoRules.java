@@ -42,12 +42,7 @@ public final class UndoRules {
         List<Reason> reasons = new ArrayList<>();
         for (MirrorState state : beat.get().mirrors()) {
             if (state.sync() == Sync.SOLO) {
-                reasons.add(ReasonCode.MIRROR_DIVERGED.lossy(
-                        "split brain: " + to + " has writes on volume " + state.volume() + " since "
-                                + state.since().map(Object::toString).orElse("an unknown time")
-                                + " that this appliance never received",
-                        "to discard those writes (they are saved as a split-brain copy), run: sfo undo " + group
-                                + " --accept-loss"));
+                reasons.add(ReplicaRules.diverged(group, to, state));
             }
             ReplicaRules.unusable(to, state).ifPresent(reasons::add);
         }

@@ -244,6 +244,31 @@ class ViewsTest {
     }
 
     @Test
+    void theActiveApplianceReportsADivergedStandbyOnceThatHasSteppedDown() {
+        assertThat(codesWithStandaloneStandby(MirrorState.Role.IDLE))
+                .containsExactly("MIRROR-BEHIND", "MIRROR-DIVERGED");
+        assertThat(codesWithStandaloneStandby(MirrorState.Role.PRIMARY)).containsExactly("MIRROR-BEHIND");
+    }
+
+    private static List<String> codesWithStandaloneStandby(MirrorState.Role role) {
+        MirrorState standby = new MirrorState(
+                "files", "tank", role, claim(1, "a"), MirrorState.Sync.SOLO, Optional.of(NOON), 0, "", "");
+        GroupViews.Known known = new GroupViews.Known(
+                serving(claim(2, "b")),
+                Standing.HOLDS,
+                List.of(Sample.mirror(MirrorState.Sync.SOLO, Optional.of(NOON))),
+                List.of("a"),
+                List.of(),
+                Optional.empty(),
+                "",
+                Map.of("a", List.of(standby)),
+                List.of(),
+                Map.of(),
+                List.of());
+        return GroupViews.view(known, "b").reasons().stream().map(Reason::code).toList();
+    }
+
+    @Test
     void discoveryFindingsDoNotDegradeAGroup() {
         List<MirrorState> well = List.of(Sample.mirror(MirrorState.Sync.REPLICATING, Optional.of(NOON)));
         Reason more = new Reason("LEFT-BEHIND", Reason.Weight.WARNS, "web-3 matches web-*", "");
