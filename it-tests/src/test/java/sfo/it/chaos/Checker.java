@@ -188,7 +188,9 @@ final class Checker {
             }
         }
         for (Event command : all("command")) {
-            if (command.value().contains("--override") || command.value().contains("--accept-loss")) {
+            boolean mayDiverge = all("may-diverge").stream()
+                    .anyMatch(during -> during.begin() <= command.begin() && command.end() <= during.end());
+            if (command.value().contains("--override") || (command.value().contains("--accept-loss") && !mayDiverge)) {
                 found.add(new Violation(Check.RECOVERY, command.end(), "needed: sfo " + command.value()));
             }
         }

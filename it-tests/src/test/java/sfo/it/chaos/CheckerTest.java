@@ -128,6 +128,14 @@ class CheckerTest {
     }
 
     @Test
+    void aLossIsAcceptedOnlyWhileACopyMayHaveDiverged() {
+        String during = "10-20 schedule may-diverge - - ok";
+        assertThat(failed("12 b command - --accept-loss ok", during)).isEmpty();
+        assertThat(failed("12 b command - --override ok", during, "22 b command - --accept-loss ok"))
+                .containsExactly(RECOVERY, RECOVERY);
+    }
+
+    @Test
     void theStatusDoesNotStayHealthyWhileAClientFails() {
         String write = "1 smb write 0 1 ok";
         assertThat(failed(write, "5 a status - - ok", "20 a status - - ok", "40 a status - - ok"))

@@ -89,6 +89,18 @@ record Episode(int number, List<Injection> injections, boolean brief, List<Repai
                 .anyMatch(role -> harmful.stream().allMatch(one -> one.role() == role));
     }
 
+    /**
+     * Whether a disk fails together with another fault. If that fault ends the link, a DRBD primary cannot prove that it
+     * has acknowledged nothing alone, and the manual asks for an operator's consent to its resync.
+     */
+    boolean failsADiskAndMore() {
+        List<Action> actions = injections.stream()
+                .map(Injection::action)
+                .filter(action -> action != Action.CLOCK_STEP)
+                .toList();
+        return actions.size() > 1 && (actions.contains(Action.DISK_DEAD) || actions.contains(Action.DISK_FAILS_WRITES));
+    }
+
     String name() {
         return injections.stream().map(Injection::name).collect(Collectors.joining(" + ")) + (brief ? " (brief)" : "");
     }

@@ -14,6 +14,7 @@ import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Status;
 import sfo.it.harness.Reply;
+import sfo.protocol.model.Claim;
 
 /** Watches the members' status, and types the commands that it suggests. */
 final class Recovery implements AutoCloseable {
@@ -81,8 +82,10 @@ final class Recovery implements AutoCloseable {
 
     /**
      * Returns the active member once the clients are served and the standby could take over. Returns empty on timeout.
+     *
+     * @param mayDiverge whether a diverged standby may be overwritten
      */
-    Optional<Node> awaitReady(Clients clients, Duration limit) throws InterruptedException {
+    Optional<Node> awaitReady(Clients clients, Duration limit, boolean mayDiverge) throws InterruptedException {
         long begin = System.currentTimeMillis();
         long repaired = System.nanoTime();
         long nextAdvice = begin + PATIENCE_MILLIS;
@@ -99,6 +102,8 @@ final class Recovery implements AutoCloseable {
                 injector.freeVolume(member);
                 if (statuses.values().stream().anyMatch(one -> reasons(one).contains("AUTO-FAILOVER-STOPPED"))) {
                     type(member, "group set demo --auto-failover on");
+                } else if (mayDiverge && reasons(statuses.get(member)).contains("MIRROR-DIVERGED")) {
+                    overwriteStandby(member);
                 } else if (statuses.values().stream().allMatch(this::isHealthy)
                         && clients.servedSince(asked)
                         && clients.kernel.waitingSince(repaired).isEmpty()
@@ -124,6 +129,21 @@ final class Recovery implements AutoCloseable {
                 "not ready; " + describe(statuses) + "; waiting: " + clients.kernel.waitingSince(repaired),
                 false);
         return Optional.empty();
+    }
+
+    /** Skips the split-brain copy, for which the system disk is too small. The clients still check every write. */
+    private void overwriteStandby(Node active) {
+        Node standby = cluster.peerOf(active);
+        JsonNode claim = standby.sfo.status(PROMPT).mirror().path("claim");
+        if (claim.isObject()) {
+            String tag = new Claim(
+                            claim.path("generation").asLong(),
+                            claim.path("appliance").asText(),
+                            claim.path("id").asText())
+                    .tag();
+            standby.sh("touch " + standby.data() + "/drbd/demo/tank.discard-" + tag);
+            type(active, "undo demo --accept-loss");
+        }
     }
 
     private static String describe(Map<Node, Status> statuses) {

@@ -161,7 +161,7 @@ final class Run implements AutoCloseable {
             }
             history.add(at, name(repair.role()), "repair", "", "", true);
         }
-        boolean ready = recover(RECOVERY);
+        boolean ready = recover(RECOVERY, cluster.spec.engine() == Engine.DRBD && episode.failsADiskAndMore());
         history.add(begin, "schedule", "episode", Integer.toString(episode.number()), episode.name(), ready);
         return ready;
     }
@@ -211,7 +211,15 @@ final class Run implements AutoCloseable {
     }
 
     boolean recover(Duration limit) throws InterruptedException {
-        Optional<Node> serving = recovery.awaitReady(clients, limit);
+        return recover(limit, false);
+    }
+
+    private boolean recover(Duration limit, boolean mayDiverge) throws InterruptedException {
+        long begin = System.currentTimeMillis();
+        Optional<Node> serving = recovery.awaitReady(clients, limit, mayDiverge);
+        if (mayDiverge) {
+            history.add(begin, "schedule", "may-diverge", "", "", true);
+        }
         active = serving.orElse(active);
         return serving.isPresent();
     }
