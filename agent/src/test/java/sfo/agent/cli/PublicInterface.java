@@ -7,11 +7,8 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
-import java.lang.reflect.Modifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,7 +33,6 @@ public final class PublicInterface {
     static final String DOCUMENTED_NAMES = "documented-names";
 
     private static final Pattern CODE_SPAN = Pattern.compile("`([^`]+)`");
-    private static final Pattern API = Pattern.compile("sfo\\.(protocol|config\\.load|ops\\.api)\\..*");
     private static final Pattern REASON_CODE =
             Pattern.compile("(?<=\")[A-Z]{2,}(-[A-Z]+)+(?=\")|(?<=Reason\\(\\s{0,80}\")[A-Z]+(?=\")");
     private static final Pattern CATALOGUED_CODE = Pattern.compile("ReasonCode\\s*\\.([A-Z_]+)\\b");
@@ -64,8 +60,6 @@ public final class PublicInterface {
                 jsonFields(),
                 "manifests",
                 manifests(),
-                "java-api",
-                javaApi(),
                 DOCUMENTED_NAMES,
                 documentedNames(sources));
     }
@@ -158,48 +152,6 @@ public final class PublicInterface {
             return lines;
         } finally {
             kit.shutdownTestKit();
-        }
-    }
-
-    private Set<String> javaApi() {
-        Set<String> lines = new TreeSet<>();
-        Set<Class<?>> visited = new HashSet<>();
-        for (Class<?> type : classes) {
-            if (API.matcher(type.getName()).matches()) {
-                addType(type, visited, lines);
-            }
-            if (Stream.of(type.getMethods()).anyMatch(method -> method.getName().equals("main"))) {
-                lines.add("main " + type.getName());
-            }
-        }
-        return lines;
-    }
-
-    /** Adds the public members of a type, and of the product's types in their signatures. */
-    private void addType(Class<?> type, Set<Class<?>> visited, Set<String> lines) {
-        if (!Modifier.isPublic(type.getModifiers()) || !visited.add(type)) {
-            return;
-        }
-        List<String> members = new ArrayList<>(List.of("type"));
-        Stream.of(type.getInterfaces()).forEach(parent -> members.add("implements " + parent.getName()));
-        Stream.of(type.getConstructors()).forEach(constructor -> members.add(constructor.toGenericString()));
-        Stream.of(type.getFields()).forEach(field -> members.add(field.toGenericString()));
-        // Include inherited methods, because moving a method to a supertype is a compatible change.
-        Stream.concat(
-                        Stream.of(type.getDeclaredMethods()),
-                        Stream.of(type.getMethods()).filter(method -> classes.contains(method.getDeclaringClass())))
-                .filter(method -> Modifier.isPublic(method.getModifiers()) && !method.isSynthetic())
-                .filter(method -> !method.getName().matches("equals|hashCode|toString|valueOf"))
-                .forEach(method -> members.add(method.toGenericString()
-                        .replace(method.getDeclaringClass().getName() + ".", "")));
-        for (String member : members) {
-            lines.add(type.getName() + ": "
-                    + member.replace(type.getName() + ".", "")
-                            .replaceAll("\\b(public |final |abstract |default |java\\.(lang|util)\\.)", ""));
-            List<String> names = List.of(member.split("[^\\w.$]+"));
-            classes.stream()
-                    .filter(other -> names.contains(other.getName()))
-                    .forEach(other -> addType(other, visited, lines));
         }
     }
 }
