@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>sfo</groupId>
   <artifactId>simple-failover</artifactId>
-  <version>0.4.0</version>
+  <version>0.5.0</version>
   <packaging>pom</packaging>
   <name>simple-failover</name>
   <description>Failover agent for storage appliances</description>
