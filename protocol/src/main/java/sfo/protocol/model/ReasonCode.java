@@ -573,6 +573,16 @@ public enum ReasonCode {
             "The storage network passes small packets and drops full-sized ones",
             "Set the same MTU on both NICs and on every switch port between them",
             Weight.WARNS),
+    DRBD_UNENCRYPTED(
+            Area.HOST,
+            "A DRBD volume is mirrored without encryption, although no setting asks for that",
+            "[Encrypt it](../storage/drbd.md#encryption), or set `encrypt-drbd = false` on every member",
+            Weight.WARNS),
+    DASHBOARD_CA_UNCONSTRAINED(
+            Area.HOST,
+            "The dashboard's certificate was signed by a CA that can also sign other sites' names",
+            "Run the command shown, and replace the CA in the browsers",
+            Weight.WARNS),
     TUNNEL_DOWN(
             Area.HOST,
             "The [tunnel](../storage/drbd.md#encryption) of a DRBD volume cannot be set up, or carries no traffic",
