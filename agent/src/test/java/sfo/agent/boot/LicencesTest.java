@@ -21,7 +21,7 @@ class LicencesTest {
 
     @Test
     void listsExactlyTheResolvedDependencies() throws IOException {
-        assertThat(found(Path.of("docs/reference/licences.md"), LISTED))
+        assertThat(found(Path.of("src/dist/licences/README.md"), LISTED))
                 .isEqualTo(found(Path.of("target/dependencies.txt"), RESOLVED));
     }
 
