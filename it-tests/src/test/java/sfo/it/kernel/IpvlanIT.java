@@ -46,4 +46,12 @@ class IpvlanIT extends Scenario {
         KernelContractsIT.assertPass(
                 a, List.of("network.IpvlanTest", "network.SpanningTreeTest", "network.NicKindsTest"));
     }
+
+    @Test
+    void bridgesWithVlansKeepFramesFromTheirGuests() {
+        create(ownKernels().beforeStart(LeaseModules::install));
+        a.boot();
+        a.sh("modprobe -a ipvlan veth bridge 8021q");
+        KernelContractsIT.assertPass(a, List.of("network.BridgeKindsTest"));
+    }
 }

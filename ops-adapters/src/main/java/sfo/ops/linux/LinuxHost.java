@@ -520,6 +520,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     @Override
     public List<Reason> unusable(GroupDefinition group, Call call) throws HostException {
         List<Reason> found = new ArrayList<>(network.hostLinkFaults(group, settings.appliance()));
+        found.addAll(network.bridgeFaults(group, settings.appliance()));
         found.addAll(restores.report(group, offline.report(group, mounts(group))));
         found.addAll(NfsFindings.ofServer(servers, group.name()));
         found.addAll(new ServerFindings(servers).edits(group.name()));

@@ -8,6 +8,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.network.bridge.BridgeSinks;
 import sfo.protocol.plan.Facts;
 import sfo.protocol.plan.Resource.GroupHost;
 
@@ -83,6 +84,14 @@ final class GroupHostAdapter implements Adapter<GroupHost> {
         }
         if (host.isSound()) {
             endProcesses(host, call);
+            // The kernel would delete the sinks with the namespace, but only later.
+            ip.act(
+                    host,
+                    host.devices(call).stream()
+                            .filter(BridgeSinks::isName)
+                            .map(sink -> "link del dev " + sink)
+                            .toList(),
+                    call);
         }
         if (host.isThere()) {
             ip.act(Namespace.OWN, List.of("netns del " + host), call);

@@ -119,6 +119,11 @@ final class LeaseAdapter implements Adapter<IsolationLease> {
         }
     }
 
+    boolean hasExpired(String group) {
+        Long end = until.get(group);
+        return end != null && end - System.nanoTime() < 0;
+    }
+
     /** See {@link sfo.ops.api.Host#passUntil}. */
     void passUntil(GroupDefinition group, long nanos, Call call) throws HostException {
         until.put(group.name(), nanos);

@@ -121,9 +121,15 @@ public record Namespace(Optional<String> name) {
      * kernel run modprobe twice for a missing device.
      */
     boolean has(String device, Call call) throws HostException {
+        return devices(call).contains(device);
+    }
+
+    List<String> devices(Call call) throws HostException {
         return call(() -> Files.readString(DEVICES, StandardCharsets.ISO_8859_1), call)
                 .lines()
-                .anyMatch(line -> line.stripLeading().startsWith(device + ":"));
+                .filter(line -> line.contains(":"))
+                .map(line -> line.substring(0, line.indexOf(':')).strip())
+                .toList();
     }
 
     /** Runs {@code work} on another thread in this namespace. Sockets that it opens stay in the namespace. */

@@ -13,6 +13,7 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
 import sfo.ops.api.LifeProbe;
 import sfo.ops.exec.Exec;
+import sfo.ops.network.bridge.BridgeSinks;
 import sfo.ops.network.packet.Frames;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.model.Cidr;
@@ -47,7 +48,7 @@ public final class Network implements AutoCloseable {
         this.secondMac = new SecondMac(ip, host, ports, needs);
         this.linkWatch = new LinkWatch(ip, host, ports);
         this.hostLink = new HostLink(ip, host);
-        this.open = new OpenInterfaceAdapter(ip, announcer, hostLink, needs);
+        this.open = new OpenInterfaceAdapter(ip, announcer, hostLink, new BridgeSinks(exec, host.name()), lease, needs);
     }
 
     /** Creates the adapters. Call it only once. */
@@ -126,6 +127,17 @@ public final class Network implements AutoCloseable {
                                 "clients on " + appliance + " itself cannot reach " + slot.slot() + ": " + fault,
                                 "correct this on " + appliance
                                         + "; the agent retries. Other clients are not affected")))
+                .toList();
+    }
+
+    /** The failover interfaces of a served group whose frames a bridge may pass to its guests. */
+    public List<Reason> bridgeFaults(GroupDefinition group, String appliance) {
+        return group.interfaces().stream()
+                .flatMap(slot -> open.bridgeFault(group.name(), slot.slot()).stream()
+                        .map(fault -> ReasonCode.SHARE_EXPOSED.warns(
+                                "guests on a bridge of " + appliance + " may receive what clients send to "
+                                        + slot.slot() + ": " + fault,
+                                "correct this on " + appliance + "; the agent retries")))
                 .toList();
     }
 

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
+import sfo.ops.network.bridge.BridgeSinks;
 import sfo.protocol.control.Views.NicView;
 import sfo.protocol.model.Cidr;
 
@@ -31,7 +32,7 @@ final class Nics {
     List<NicView> survey(Call call) throws HostException {
         Survey survey = takeSurvey(call);
         return survey.links().stream()
-                .filter(link -> link.ethernet() && !HostLink.is(link))
+                .filter(Nics::isNic)
                 .map(link -> new NicView(
                         link.name(),
                         link.mac(),
@@ -41,6 +42,10 @@ final class Nics {
                         link.mtu(),
                         link.isPort() ? link.master() : ""))
                 .toList();
+    }
+
+    private static boolean isNic(Ip.Link link) {
+        return link.ethernet() && !HostLink.is(link) && !BridgeSinks.isName(link.name());
     }
 
     /** Why {@code device} cannot be moved into a group's namespace; empty if it can. */
@@ -55,10 +60,8 @@ final class Nics {
                 return link;
             }
         }
-        List<String> there = links.stream()
-                .filter(link -> link.ethernet() && !HostLink.is(link))
-                .map(Ip.Link::name)
-                .toList();
+        List<String> there =
+                links.stream().filter(Nics::isNic).map(Ip.Link::name).toList();
         throw new HostException("NIC " + device + " for " + slot + " does not exist on this appliance (available NICs: "
                 + (there.isEmpty() ? "none" : String.join(", ", there))
                 + "); install the NIC, or choose another one with the --nic option of: sfo group set");

@@ -15,6 +15,7 @@ import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
+import sfo.ops.network.bridge.BridgeSinks;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.Invalid;
@@ -34,12 +35,20 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
     private final Ip ip;
     private final Announcer announcer;
     private final HostLink hostLink;
+    private final BridgeSinks sinks;
+    private final LeaseAdapter lease;
     private final Needs needs;
 
     /** Why a host link could not be set up, by the link's name. */
     private final Map<String, String> hostLinkFaults = new ConcurrentHashMap<>();
 
-    OpenInterfaceAdapter(Ip ip, Announcer announcer, HostLink hostLink, Needs needs) {
+    /** Why a bridge may still flood an interface's frames, by the name of the interface's host link. */
+    private final Map<String, String> bridgeFaults = new ConcurrentHashMap<>();
+
+    OpenInterfaceAdapter(
+            Ip ip, Announcer announcer, HostLink hostLink, BridgeSinks sinks, LeaseAdapter lease, Needs needs) {
+        this.sinks = sinks;
+        this.lease = lease;
         this.ip = ip;
         this.announcer = announcer;
         this.hostLink = hostLink;
@@ -94,6 +103,7 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
             if (!link.up()) {
                 RaisedInterfaceAdapter.raise(ip, group, definition, resource.appliance(), link, call);
             }
+            teachBridges(resource, true, call);
             Routes.addRules(ip, group, definition, call);
             Sysctls.write(group, slot, Sysctls.ANSWERS, call);
             announcer.announce(group, slot, new Mac(link.mac()).octets(), addresses, call);
@@ -137,6 +147,24 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
         }
     }
 
+    /** An error is reported and does not fail the step, for the same reason as in {@link #connectHost}. */
+    private void teachBridges(OpenInterface resource, boolean reclaims, Call call) {
+        String slot = resource.definition().slot();
+        String name = HostLink.name(resource.group(), slot);
+        try {
+            sinks.teach(Namespace.of(resource.group()).toString(), slot, reclaims, call);
+            bridgeFaults.remove(name);
+        } catch (HostException e) {
+            if (bridgeFaults.put(name, String.valueOf(e.getMessage())) == null) {
+                LOG.warn("a bridge may flood the frames for {} of {}: {}", slot, resource.group(), e.getMessage());
+            }
+        }
+    }
+
+    Optional<String> bridgeFault(String group, String slot) {
+        return Optional.ofNullable(bridgeFaults.get(HostLink.name(group, slot)));
+    }
+
     Optional<String> hostLinkFault(String group, String slot) {
         return Optional.ofNullable(hostLinkFaults.get(HostLink.name(group, slot)));
     }
@@ -150,6 +178,7 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
         String slot = resource.definition().slot();
         announcer.stop(group, slot);
         hostLinkFaults.remove(HostLink.name(resource.group(), slot));
+        bridgeFaults.remove(HostLink.name(resource.group(), slot));
         try {
             // Remove the host link first. With the interface down, the link's frames would go to the switch, from a MAC
             // address that it does not expect.
@@ -161,12 +190,14 @@ final class OpenInterfaceAdapter implements Adapter<OpenInterface> {
         hostLink.remove(resource.group(), slot, call);
     }
 
-    /** Resumes the announcements after an agent restart, and adds or repairs the host link. */
+    /** Resumes the announcements after an agent restart, and adds or repairs the host link and the bridges' entries. */
     @Override
     public void keep(OpenInterface resource, Call call) throws HostException {
         Namespace group = Namespace.of(resource.group());
         String slot = resource.definition().slot();
         connectHost(resource, call);
+        // After the lease has expired, the address may rightly be on another appliance.
+        teachBridges(resource, !lease.hasExpired(resource.group()), call);
         // Always read an ipvlan's MAC address again, so that the current one is announced. An ipvlan uses its NIC's
         // address, which a bond or bridge can change.
         if (announcer.announces(group, slot)
