@@ -262,12 +262,15 @@ public final class Groups extends EventSourcedBehavior<Object, RegistryEvent, Gr
         GatedAddresses.of(around.self(), known.groups(), states)
                 .map(all -> all.stream().map(Cidr::address).collect(Collectors.toSet()))
                 .ifPresent(around.host()::gate);
-        users.tell(new UserKeeper.Keep(UserRules.kept(
-                around.self(),
-                states.values().stream()
-                        .filter(state -> !state.destroyed())
-                        .flatMap(state -> state.definition().stream())
-                        .toList())));
+        // A group that has not been read yet may grant a membership that another group has ended.
+        if (states.keySet().containsAll(known.groups())) {
+            users.tell(new UserKeeper.Keep(UserRules.kept(
+                    around.self(),
+                    states.values().stream()
+                            .filter(state -> !state.destroyed())
+                            .flatMap(state -> state.definition().stream())
+                            .toList())));
+        }
     }
 
     /** Starts the self-tests that a new definition needs. The status reports their results, and any error. */

@@ -110,7 +110,7 @@ public final class GroupServers {
     }
 
     /** The servers of this kind that have a runtime directory. */
-    List<Server> all(String kind) throws HostException {
+    public List<Server> all(String kind) throws HostException {
         return RunFiles.list(runDir.resolve("servers")).stream()
                 .filter(group -> Files.isDirectory(group.resolve(kind)))
                 .map(group -> server(String.valueOf(group.getFileName()), kind))

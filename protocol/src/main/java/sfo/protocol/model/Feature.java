@@ -68,6 +68,8 @@ public enum Feature {
     UNMODIFIED_SERVERS,
     /** The agent sends a snapshot image, or one path in it, as a tar archive. */
     IMAGE_PARTS,
+    /** The agent stores {@link GroupDefinition#removedUsers}, and which Unix groups a user had before it was added. */
+    REMOVED_USERS,
     /** The agent stores and uses a {@link Tiebreaker}. */
     TIEBREAKER;
 

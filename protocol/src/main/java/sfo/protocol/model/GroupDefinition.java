@@ -34,6 +34,7 @@ import java.util.stream.Collectors;
  *     {@link #replicaHolders}
  * @param units the user's own systemd units, in the order in which they start
  * @param servers empty for the defaults; see {@link #serverSettings}
+ * @param removedUsers the users that were removed, as they last were; no new user gets their names or IDs
  */
 public record GroupDefinition(
         String name,
@@ -82,7 +83,10 @@ public record GroupDefinition(
         List<String> units,
 
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<ServerSettings> servers,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Tiebreaker> tiebreaker) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Tiebreaker> tiebreaker,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<GroupUser> removedUsers) {
     /** The range of version numbers reserved for each claim generation. */
     private static final long CHANGES = 1_000_000;
 
@@ -142,7 +146,8 @@ public record GroupDefinition(
                 drills,
                 units,
                 servers,
-                Optional.empty());
+                Optional.empty(),
+                List.of());
     }
 
     /** The constructor of version 0.1.0, kept for compatibility. */
@@ -440,6 +445,13 @@ public record GroupDefinition(
         return next(draft -> draft.users = changed);
     }
 
+    public GroupDefinition withUsers(List<GroupUser> changed, List<GroupUser> removed) {
+        return next(draft -> {
+            draft.users = changed;
+            draft.removedUsers = removed;
+        });
+    }
+
     public GroupDefinition withReplicas(List<String> changed) {
         return next(draft -> draft.replicas = changed);
     }
@@ -483,6 +495,7 @@ public record GroupDefinition(
         List<Share> shares = shares();
         List<String> maintenance = maintenance();
         List<GroupUser> users = users();
+        List<GroupUser> removedUsers = removedUsers();
         int retiredExportId = retiredExportId();
         List<String> replicas = replicas();
         Optional<AutoFailover> autoFailover = autoFailover();
@@ -525,7 +538,8 @@ public record GroupDefinition(
                 draft.drills,
                 draft.units,
                 draft.servers,
-                draft.terms.tiebreaker());
+                draft.terms.tiebreaker(),
+                draft.removedUsers);
     }
 
     public Optional<AutoService> service(String serviceName) {

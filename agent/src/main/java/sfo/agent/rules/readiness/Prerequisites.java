@@ -167,6 +167,7 @@ public final class Prerequisites {
                 .anyMatch(nic -> nic.ipvlan() || nic.noMacTest())) {
             used.put(Feature.NIC_OPTIONS, "the NIC options ipvlan and no-mac-test");
         }
+        group.removedUsers().forEach(user -> used.put(Feature.REMOVED_USERS, "the record of removed users"));
         group.tiebreaker().ifPresent(share -> used.put(Feature.TIEBREAKER, "a tie-breaker"));
         group.drills().ifPresent(schedule -> used.put(Feature.DRILLS, "scheduled drills"));
         group.units().forEach(unit -> used.put(Feature.UNITS, "the systemd units of a group"));

@@ -212,7 +212,7 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
     }
 
     private static GroupDefinition withResources(GroupDefinition group, GroupDefinition copied) {
-        return group.withUsers(copied.users())
+        return group.withUsers(copied.users(), copied.removedUsers())
                 .withDomain(copied.domain())
                 .withShares(copied.shares())
                 .withTargets(copied.targets())
