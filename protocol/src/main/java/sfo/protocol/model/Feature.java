@@ -68,6 +68,8 @@ public enum Feature {
     UNMODIFIED_SERVERS,
     /** The agent sends a snapshot image, or one path in it, as a tar archive. */
     IMAGE_PARTS,
+    /** The agent moves the link of an existing DRBD volume into a tunnel. */
+    DRBD_ENCRYPTION_IN_PLACE,
     /** The agent stores {@link GroupDefinition#removedUsers}, and which Unix groups a user had before it was added. */
     REMOVED_USERS,
     /** The agent stores and uses a {@link Tiebreaker}. */

@@ -576,7 +576,7 @@ public enum ReasonCode {
     DRBD_UNENCRYPTED(
             Area.HOST,
             "A DRBD volume is mirrored without encryption, although no setting asks for that",
-            "[Encrypt it](../storage/drbd.md#encryption), or set `encrypt-drbd = false` on every member",
+            "Run [`sfo cdp encrypt`](../storage/drbd.md#encryption), or set `encrypt-drbd = false` on every member",
             Weight.WARNS),
     DASHBOARD_CA_UNCONSTRAINED(
             Area.HOST,
