@@ -6,9 +6,11 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import sfo.agent.cli.apply.ApplyPlan;
+import sfo.agent.cli.command.AcceptExposure;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.Table;
@@ -18,6 +20,8 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Views;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Reason;
 
 /**
@@ -45,6 +49,9 @@ final class ApplyCommand extends Subcommand {
             description = "Remove what the file lacks, except volumes. Files and snapshots are kept.")
     boolean prune;
 
+    @Mixin
+    AcceptExposure exposure = new AcceptExposure();
+
     /** @param changed whether the group has changed, or would change without {@code --dry-run} */
     record Result(String group, boolean changed, List<ApplyPlan.Difference> differences) {}
 
@@ -70,7 +77,10 @@ final class ApplyCommand extends Subcommand {
         Optional<Views.GroupView> group = status.groups().stream()
                 .filter(it -> it.definition().name().equals(plan.group()))
                 .findFirst();
-        Optional<Answer> refusal = group.flatMap(existing -> refusal(plan, existing, status.appliance()));
+        GroupDefinition before =
+                group.map(Views.GroupView::definition).orElse(plan.outcome().withShares(List.of()));
+        Optional<Answer> refusal = exposure.refusal(before, plan.outcome(), false)
+                .or(() -> group.flatMap(existing -> refusal(plan, existing, status.appliance())));
         if (refusal.isPresent()) {
             return refusal.get().with(result(plan, false));
         }
@@ -91,6 +101,7 @@ final class ApplyCommand extends Subcommand {
                 appliances,
                 status.defaultEngine(),
                 command.operations().shares()::fault,
+                command.operations().shares()::contents,
                 command.session().now());
     }
 
@@ -137,10 +148,7 @@ final class ApplyCommand extends Subcommand {
                     .onDetach("sfo: detached; only the current step continues. To finish, repeat the command.");
             Answer answer = step instanceof ApplyPlan.Command command
                     ? runCommand(command)
-                    : session()
-                            .await(operations()
-                                    .shares()
-                                    .changeShares(plan.group(), ((ApplyPlan.Shares) step).change(), operator()));
+                    : changeShares(plan.group(), (ApplyPlan.Shares) step);
             if (answer.exit() != ExitCode.DONE) {
                 return changed
                         ? new Answer(
@@ -156,6 +164,17 @@ final class ApplyCommand extends Subcommand {
         }
         return Answer.done("The file was applied to group " + plan.group() + ".", result(plan, true))
                 .besides(warnings.stream().distinct().toList());
+    }
+
+    private Answer changeShares(String group, ApplyPlan.Shares step) {
+        try {
+            return session()
+                    .await(operations()
+                            .shares()
+                            .changeShares(group, step.change().get(), operator()));
+        } catch (Invalid e) {
+            return Answer.invalid(e);
+        }
     }
 
     private Answer runCommand(ApplyPlan.Command command, String... more) {

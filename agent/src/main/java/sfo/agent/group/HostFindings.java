@@ -29,6 +29,8 @@ import sfo.ops.api.HostException;
 import sfo.ops.api.UserAccounts;
 import sfo.ops.linux.UpdateFindings;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.GroupUser;
+import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Volume;
 
@@ -108,10 +110,10 @@ final class HostFindings {
 
     private List<Reason> users(GroupDefinition group, Call call) throws HostException {
         Optional<UserAccounts> accounts = around.host().userAccounts();
-        return accounts.isEmpty() || group.users().isEmpty() || !group.members().contains(around.self())
+        List<GroupUser> wanted = Permissions.accounts(group);
+        return accounts.isEmpty() || wanted.isEmpty() || !group.members().contains(around.self())
                 ? List.of()
-                : AccountRules.ofUsers(
-                        group.users(), around.self(), accounts.get().lookUp(group.users(), call));
+                : AccountRules.ofUsers(wanted, around.self(), accounts.get().lookUp(wanted, call));
     }
 
     private List<Reason> certificates() throws IOException, CertificateException {

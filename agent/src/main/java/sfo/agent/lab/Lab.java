@@ -37,8 +37,8 @@ public interface Lab extends AutoCloseable {
                         "group create %1$s --member a --member b --home a --nic a=%2$s --nic b=%2$s --address %3$s/24"
                                 + " --gateway 10.77.0.254 -y",
                         "cdp create %1$s/tank --size 256M",
-                        "share create %1$s n --nfs --volume tank",
-                        "share create %1$s s --smb --guest --volume tank")
+                        "share create %1$s n --nfs --volume tank --path data --client 10.77.0.0/24",
+                        "share create %1$s s --smb --guest --volume tank --path data --client 10.77.0.0/24")
                 .map(line -> List.of(line.formatted(GROUP, nic(), ADDRESS).split(" ")))
                 .toList();
     }

@@ -1,11 +1,14 @@
 package sfo.agent.operations;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
+import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 
 /** Manages SMB shares, NFS exports and domain membership. */
@@ -23,6 +26,12 @@ public interface ShareOperations {
      * its volumes exist.
      */
     Optional<String> fault(GroupDefinition group, Share share);
+
+    /** What the share's directory holds. A volume that is not mounted here has no directories. */
+    DirectoryContents contents(String group, Share share);
+
+    /** A reason for each user or group that the change adds to a share's rights, and that does not exist. Blocks. */
+    List<Reason> mistypedNames(GroupDefinition before, GroupDefinition after);
 
     CompletionStage<Answer> destroyShare(String group, Share.Protocol protocol, String name, Requests.Operator by);
 

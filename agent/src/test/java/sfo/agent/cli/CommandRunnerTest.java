@@ -553,7 +553,9 @@ class CommandRunnerTest {
                                 Optional.of("iqn.2024-07.internal.example:db"),
                                 List.of(new Requests.NewLun("tank", 1L << 30), new Requests.NewLun("tank", 2L << 30)),
                                 List.of("iqn.1993-08.org.debian:01:ab12"),
-                                List.of()),
+                                List.of(),
+                                Optional.empty(),
+                                true),
                         new Requests.TargetChange(
                                 "g1",
                                 "vm",

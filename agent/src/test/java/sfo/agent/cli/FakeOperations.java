@@ -54,6 +54,7 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.GroupUser;
@@ -298,6 +299,16 @@ public final class FakeOperations
     @Override
     public Optional<String> fault(GroupDefinition group, Share share) {
         return Optional.empty();
+    }
+
+    @Override
+    public DirectoryContents contents(String group, Share share) {
+        return share.directory().equals("data") ? DirectoryContents.FILES : DirectoryContents.MISSING;
+    }
+
+    @Override
+    public List<Reason> mistypedNames(GroupDefinition before, GroupDefinition after) {
+        return List.of();
     }
 
     @Override

@@ -24,6 +24,7 @@ import sfo.agent.cli.render.Render;
 import sfo.agent.rules.definition.GroupSetting;
 import sfo.agent.rules.definition.SettingType;
 import sfo.config.load.StandaloneFile;
+import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Terms;
 
@@ -81,6 +82,7 @@ class GroupSettingsTest {
                 List.of("a", "b", "w"),
                 Optional.empty(),
                 (group, share) -> Optional.empty(),
+                (group, share) -> DirectoryContents.MISSING,
                 Instant.EPOCH);
         ApplyPlan plan = StandaloneFile.read(file, top -> ApplyPlan.of(top, site, true));
         agent.asked.clear();

@@ -32,6 +32,7 @@ import sfo.ops.volume.state.MirrorRecord;
 import sfo.ops.volume.state.RecordFile;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Claim;
+import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.FailoverInterface;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
@@ -107,6 +108,7 @@ final class FileParsers {
                 List.of("a", "b", "w"),
                 Optional.empty(),
                 (group, share) -> Optional.empty(),
+                (group, share) -> DirectoryContents.MISSING,
                 Instant.EPOCH);
         StandaloneFile.read(file("group.conf", input), top -> ApplyPlan.of(top, site, true));
     }

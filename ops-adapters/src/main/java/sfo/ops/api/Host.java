@@ -15,8 +15,11 @@ import sfo.protocol.control.DeviceCounters;
 import sfo.protocol.control.ImageSpace;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.DirectoryContents;
+import sfo.protocol.model.Domain;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Lun;
+import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
@@ -185,9 +188,33 @@ public interface Host {
      */
     default void prepareShares(GroupDefinition group, List<Share> shares, boolean mounted) throws HostException {}
 
-    /** Creates the missing directories of valid shares whose volumes are mounted here. */
-    default void createShareDirectories(GroupDefinition group, List<Share> shares) throws HostException {
-        MissingDirectories.create(shares, volume -> mountPoint(group.name(), volume));
+    /** Creates the missing directories of valid shares whose volumes are mounted here. Returns them, parents first. */
+    default List<Path> createShareDirectories(GroupDefinition group, List<Share> shares) throws HostException {
+        return MissingDirectories.create(shares, volume -> mountPoint(group.name(), volume));
+    }
+
+    /** Throws if {@link #setPermissions} could not make these directories usable. */
+    default void checkPermissions(GroupDefinition group, List<Permissions.Directory> directories)
+            throws HostException {}
+
+    /** Gives these directories and their files to their shares' users. Returns a warning for what stays closed. */
+    default List<Reason> setPermissions(GroupDefinition group, List<Permissions.Directory> directories, Call call)
+            throws HostException {
+        return List.of();
+    }
+
+    default DirectoryContents contents(String group, Share share) {
+        return MissingDirectories.contents(mountPoint(group, share.volume()).resolve(share.directory()));
+    }
+
+    /**
+     * Those of the names that exist in the group's domain.
+     *
+     * @param names such as {@code CORP\ann} and {@code @CORP\staff}
+     */
+    default Set<String> domainAccounts(String group, Domain domain, Path state, Set<String> names, Call call)
+            throws HostException {
+        return Set.of();
     }
 
     /** Lets the users of a share that was read-only write to its directory, if that has never been used. */

@@ -10,25 +10,71 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipalLookupService;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import sfo.protocol.model.DirectoryContents;
+import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Share;
 
 /** Creates the directories of new shares, so that the clients of a writable share can write to them. */
-final class MissingDirectories {
+public final class MissingDirectories {
     private static final Pattern ONE_NAME = Pattern.compile("[A-Za-z_][\\w.-]*");
     private static final Set<PosixFilePermission> READ_ONLY = PosixFilePermissions.fromString("rwxr-xr-x");
     private static final int EVERYONE = 0777;
-    private static final int GROUP_INHERITED = 02775;
+    private static final int GROUP_INHERITED = 02770;
+    private static final int OWNER_ALONE = 0700;
 
     private MissingDirectories() {}
 
     /** Does not follow symbolic links, which a client may have put on the volume. */
-    static void create(List<Share> shares, Function<String, Path> mountPoints) throws HostException {
+    static List<Path> create(List<Share> shares, Function<String, Path> mountPoints) throws HostException {
+        List<Path> created = new ArrayList<>();
+        try {
+            create(shares, mountPoints, created);
+        } catch (HostException e) {
+            remove(created);
+            throw e;
+        }
+        return created;
+    }
+
+    /** Removes what {@link #create} has returned. A directory that a client has used meanwhile stays. */
+    public static void remove(List<Path> created) throws HostException {
+        for (int at = created.size() - 1; at >= 0; at--) {
+            try {
+                if (!contents(created.get(at)).hasFiles()) {
+                    Files.deleteIfExists(created.get(at));
+                }
+            } catch (IOException e) {
+                throw new HostException("cannot remove " + created.get(at) + ": " + e, e);
+            }
+        }
+    }
+
+    static DirectoryContents contents(Path directory) {
+        if (Files.notExists(directory, LinkOption.NOFOLLOW_LINKS)) {
+            return DirectoryContents.MISSING;
+        }
+        if (!Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
+            return DirectoryContents.FILES;
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            if (Permissions.OWN_ACCOUNT.gid() == (int) Files.getAttribute(directory, "unix:gid")) {
+                return entries.findAny().isEmpty() ? DirectoryContents.MISSING : DirectoryContents.CLOSED_BY_RIGHTS;
+            }
+            return entries.findAny().isEmpty() ? DirectoryContents.EMPTY : DirectoryContents.FILES;
+        } catch (IOException unreadable) {
+            return DirectoryContents.FILES;
+        }
+    }
+
+    private static void create(List<Share> shares, Function<String, Path> mountPoints, List<Path> created)
+            throws HostException {
         // If a writable and a read-only share have the same directory, the writable one determines its mode.
         for (Share share :
                 shares.stream().sorted(Comparator.comparing(Share::readOnly)).toList()) {
@@ -40,7 +86,7 @@ final class MissingDirectories {
                 directory = directory.resolve(name);
                 try {
                     if (!Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
-                        Files.createDirectory(directory);
+                        created.add(Files.createDirectory(directory));
                         Files.setPosixFilePermissions(directory, READ_ONLY);
                     }
                 } catch (FileAlreadyExistsException e) {
@@ -104,7 +150,7 @@ final class MissingDirectories {
         try {
             if (ONE_NAME.matcher(user).matches()) {
                 attributes.setOwner(accounts.lookupPrincipalByName(user));
-                return;
+                mode = OWNER_ALONE;
             } else if (ONE_NAME.matcher(group).matches()) {
                 attributes.setGroup(accounts.lookupPrincipalByGroupName(group));
                 mode = GROUP_INHERITED;

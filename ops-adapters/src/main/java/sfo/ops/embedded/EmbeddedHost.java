@@ -247,8 +247,9 @@ public final class EmbeddedHost implements Host, AutoCloseable {
     }
 
     @Override
-    public void createShareDirectories(GroupDefinition group, List<Share> shares) {
+    public List<Path> createShareDirectories(GroupDefinition group, List<Share> shares) {
         // The embedded servers create the directories.
+        return List.of();
     }
 
     /** Returns a nominal path. The volume's files are really in the world's directory. */

@@ -67,6 +67,7 @@ import sfo.ops.share.Accounts;
 import sfo.ops.share.AnsweringSharesAdapter;
 import sfo.ops.share.ServerFindings;
 import sfo.ops.share.ShareChecks;
+import sfo.ops.share.SharePermissions;
 import sfo.ops.share.StartedAtBoot;
 import sfo.ops.share.UnwritableShares;
 import sfo.ops.share.nfs.KernelNfsAdapter;
@@ -111,6 +112,7 @@ import sfo.protocol.model.Domain;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Lun;
+import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.SmbModules;
@@ -502,6 +504,7 @@ public final class LinuxHost implements Host, AutoCloseable {
     public List<Reason> probeServers(GroupDefinition group, Call call) throws HostException {
         List<Reason> found = new ArrayList<>(new ServerFindings(servers).of(group, mounts(group)));
         found.addAll(UnwritableShares.of(group.shares(), mounts(group)));
+        found.addAll(permissions(group).findings(call));
         found.addAll(ReservationFindings.of(group, this::mountPoint, call));
         found.addAll(new NfsGrace(servers, group.name()).expected());
         return found;
@@ -580,6 +583,29 @@ public final class LinuxHost implements Host, AutoCloseable {
             ShareChecks.requireDirectories(
                     shares, mounts(group), group.byKernel().contains(KernelServer.NFS));
         }
+    }
+
+    @Override
+    public void checkPermissions(GroupDefinition group, List<Permissions.Directory> directories) throws HostException {
+        for (Permissions.Directory directory : directories) {
+            permissions(group).requireSettable(directory);
+        }
+    }
+
+    @Override
+    public List<Reason> setPermissions(GroupDefinition group, List<Permissions.Directory> directories, Call call)
+            throws HostException {
+        return permissions(group).apply(directories, call);
+    }
+
+    private SharePermissions permissions(GroupDefinition group) {
+        return new SharePermissions(group, mounts(group), new Accounts(exec));
+    }
+
+    @Override
+    public Set<String> domainAccounts(String group, Domain domain, Path state, Set<String> names, Call call)
+            throws HostException {
+        return domains.existing(group, domain, state, names, call);
     }
 
     private Map<String, String> mounts(GroupDefinition group) {

@@ -1,5 +1,5 @@
 #!/bin/sh
-# domain-member.sh serve FOLDER COMMAND... | join FOLDER USER
+# domain-member.sh serve FOLDER COMMAND... | join FOLDER USER | search FOLDER FILTER
 # Samba as a member of the domain that FOLDER/smb.conf names, with that domain's names and users in the place of the host's. Expects a
 # view of its own (private-view.sh). Who joins has a password on standard input.
 set -e
@@ -26,6 +26,7 @@ printf '[libdefaults]\ndefault_realm = %s\ndns_lookup_kdc = true\n' "$realm" >/e
 
 case $verb in
 join) PASSWD_FD=0 exec net --configfile="$conf" ads join --user="$1" ;;
+search) exec net --configfile="$conf" --machine-pass ads search "$1" sAMAccountName ;;
 serve)
     mkdir -p /run/samba
     # GuestOwner.java explains the cache time.

@@ -332,7 +332,8 @@ class IscsiServerOnHostTest extends AdapterContract<IscsiServer> {
     }
 
     static IscsiTarget withUserOnly(IscsiTarget t, String user) {
-        return new IscsiTarget(t.name(), t.iqn(), t.id(), t.luns(), t.initiators(), t.clients(), Optional.of(user));
+        return new IscsiTarget(
+                t.name(), t.iqn(), t.id(), t.luns(), t.initiators(), t.clients(), Optional.of(user), false);
     }
 
     @Override

@@ -81,7 +81,8 @@ class ServedTargetTest {
                 List.of(lun),
                 List.of(),
                 List.of("10.77.0.0/24"),
-                Optional.of("someone"));
+                Optional.of("someone"),
+                false);
         Path file = dir.resolve("luns/vm-1");
         Files.createDirectories(dir.resolve("luns"));
         Files.write(file, new byte[16 << 20]);

@@ -214,6 +214,18 @@ public final class Requests {
             boolean guest,
             List<String> clients,
             Map<String, String> options) {
+        public static NewShare of(Share share) {
+            return new NewShare(
+                    share.name(),
+                    share.protocol(),
+                    share.volume(),
+                    share.path(),
+                    share.readOnly(),
+                    share.guest(),
+                    share.clients(),
+                    share.options());
+        }
+
         /** @throws sfo.protocol.model.Invalid if the share is not valid */
         public Share as(int id) {
             if (protocol == Share.Protocol.SMB) {
@@ -277,20 +289,10 @@ public final class Requests {
             List<NewLun> luns,
             List<String> initiators,
             List<String> clients,
-            Optional<Chap> chap) {
-        /** Creates a target without CHAP. */
-        public NewTarget(
-                String group,
-                String name,
-                Optional<String> iqn,
-                List<NewLun> luns,
-                List<String> initiators,
-                List<String> clients) {
-            this(group, name, iqn, luns, initiators, clients, Optional.empty());
-        }
-    }
+            Optional<Chap> chap,
+            boolean everyone) {}
 
-    /** Changes a target. Empty fields keep their current values; an empty inner {@code chap} turns CHAP off. */
+    /** Changes a target. Empty fields keep their current values; an empty inner {@code chap} turns CHAP off, and an empty list of {@code clients} admits everyone. */
     public record TargetChange(
             String group,
             String name,

@@ -121,6 +121,19 @@ public record Cidr(InetAddress address, int prefix) {
                         <= hostBits;
     }
 
+    /** The network of this address, with the host bits cleared. */
+    public Cidr network() {
+        byte[] bytes = address.getAddress();
+        for (int bit = prefix; bit < 8 * bytes.length; bit++) {
+            bytes[bit / 8] &= (byte) ~(0x80 >> bit % 8);
+        }
+        try {
+            return new Cidr(InetAddress.getByAddress(bytes), prefix);
+        } catch (UnknownHostException wrongLength) {
+            throw new IllegalStateException(wrongLength);
+        }
+    }
+
     @JsonIgnore
     public boolean isV6() {
         return address.getAddress().length == 16;

@@ -73,7 +73,9 @@ public enum Feature {
     /** The agent stores {@link GroupDefinition#removedUsers}, and which Unix groups a user had before it was added. */
     REMOVED_USERS,
     /** The agent stores and uses a {@link Tiebreaker}. */
-    TIEBREAKER;
+    TIEBREAKER,
+    /** The agent applies {@link Rights} and an {@link Audience}, and stores {@link IscsiTarget#everyone}. */
+    STATED_ACCESS;
 
     /** The names of all features of this build. */
     public static List<String> supported() {

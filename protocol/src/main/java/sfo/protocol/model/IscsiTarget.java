@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
  * @param initiators initiator names (IQN, EUI or NAA)
  * @param clients addresses or networks
  * @param chapUser unique within the group; the secret is stored only on the LUNs' volumes
+ * @param everyone whether the administrator has asked for a target without any restriction
  */
 public record IscsiTarget(
         String name,
@@ -26,10 +27,11 @@ public record IscsiTarget(
         List<Lun> luns,
         List<String> initiators,
         List<String> clients,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> chapUser) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> chapUser,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean everyone) {
     /** Creates a target without CHAP. */
     public IscsiTarget(String name, String iqn, int id, List<Lun> luns, List<String> initiators, List<String> clients) {
-        this(name, iqn, id, luns, initiators, clients, Optional.empty());
+        this(name, iqn, id, luns, initiators, clients, Optional.empty(), false);
     }
 
     /** A CHAP user name must also be safe as a file name. */
@@ -58,12 +60,22 @@ public record IscsiTarget(
         clients.forEach(Cidr::client);
         clients = Cidr.withPrefixLengths(clients);
         chapUser.ifPresent(IscsiTarget::user);
+        everyone &= initiators.isEmpty() && clients.isEmpty() && chapUser.isEmpty();
         if (!initiators.isEmpty() && !clients.isEmpty()) {
             throw new Invalid(
                     "clients of target " + name,
                     String.join(", ", clients),
                     "initiator names or client addresses, not both; clear one list with --every-initiator or --everyone");
         }
+    }
+
+    /** Whether every host that reaches the address can log in. */
+    public boolean admitsAll() {
+        return initiators.isEmpty() && clients.isEmpty() && chapUser.isEmpty();
+    }
+
+    public IscsiTarget withLuns(List<Lun> changed) {
+        return new IscsiTarget(name, iqn, id, changed, initiators, clients, chapUser, everyone);
     }
 
     /** @throws Invalid unless {@code text} can be a CHAP user's name */

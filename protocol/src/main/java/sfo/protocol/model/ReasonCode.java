@@ -400,7 +400,7 @@ public enum ReasonCode {
             Weight.WARNS),
     ACCOUNT_MISSING(
             Area.HOST,
-            "A user of the group, or a user or group named by a share, is missing. Blocks for `force user` and `force group`",
+            "A user of the group, or a user or group named by a share, is missing. Blocks for `--write`, `--read`, `force user` and `force group`",
             "Run the `useradd` or `groupadd` command shown",
             Weight.BLOCKS,
             Weight.WARNS),
@@ -625,10 +625,21 @@ public enum ReasonCode {
             "Only root can write to the directory of a writable share, and no client acts as root",
             "Change the directory's owner or mode, or make the share read-only",
             Weight.WARNS),
+    ACCESS_OPEN(
+            Area.HOST,
+            "A share or target admits more than a new one would, and nobody has asked for that",
+            "Run the command shown",
+            Weight.WARNS),
+    RIGHTS_NOT_APPLIED(
+            Area.HOST,
+            "The permissions of a share's directory or files differ from its [rights](../shares/shares.md#rights)",
+            "Run the command shown",
+            Weight.WARNS),
     SHARE_EXPOSED(
             Area.HOST,
-            "A share exposes the files of a more restricted share",
-            "Give each share its own `--path`, or the same restrictions",
+            "A share exposes LUNs, snapshots or the files of a more restricted share. Blocks a change that causes this",
+            "Give each share its own directory or the same restrictions, or add `--accept-exposure`",
+            Weight.BLOCKS,
             Weight.WARNS),
     SPACE_NOT_RESERVED(
             Area.STORAGE,

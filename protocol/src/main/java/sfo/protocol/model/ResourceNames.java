@@ -47,16 +47,9 @@ public final class ResourceNames {
     public static List<IscsiTarget> targetsWithout(List<IscsiTarget> targets, Collection<String> names) {
         return targets.stream()
                 .filter(target -> !names.contains(of(target)))
-                .map(t -> new IscsiTarget(
-                        t.name(),
-                        t.iqn(),
-                        t.id(),
-                        t.luns().stream()
-                                .filter(lun -> !names.contains(of(t, lun)))
-                                .toList(),
-                        t.initiators(),
-                        t.clients(),
-                        t.chapUser()))
+                .map(t -> t.withLuns(t.luns().stream()
+                        .filter(lun -> !names.contains(of(t, lun)))
+                        .toList()))
                 .filter(target -> !target.luns().isEmpty())
                 .toList();
     }

@@ -1,6 +1,9 @@
 package sfo.protocol.model;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -9,7 +12,7 @@ import java.util.Map;
  * @param name the SMB share name, or the NFS pseudo path without its slash
  * @param volume the volume's name
  * @param path relative to the volume's root, without a leading slash; empty for the directory {@code data}
- * @param clients the permitted addresses or networks; empty for everyone
+ * @param clients the permitted addresses or networks; if empty, the {@link Audience} decides
  * @param id the NFS export id and file system id; stable, and unique within the group
  * @param options further settings under the server's own names, limited to those that the adapter knows to be safe
  */
@@ -27,6 +30,14 @@ public record Share(
         SMB,
         NFS
     }
+
+    /** The directories in a volume's root that are not the users'. */
+    public static final String RECORDS = ".sfo";
+
+    public static final String LUNS = "luns";
+    public static final String SNAPSHOTS = ".snapshots";
+    public static final String ZFS_SNAPSHOTS = ".zfs";
+    public static final List<String> VOLUMES_OWN = List.of(RECORDS, LUNS, SNAPSHOTS, ZFS_SNAPSHOTS, "lost+found");
 
     public Share {
         if (protocol == Protocol.SMB) {
@@ -62,6 +73,62 @@ public record Share(
             return "data";
         }
         return protocol == Protocol.SMB ? SmbVariables.fixedParent(path) : path;
+    }
+
+    /** The path with its variables, also if an earlier release stored none. */
+    public String shownPath() {
+        return path.isEmpty() ? directory() : path;
+    }
+
+    /** The volume and the {@link #directory} in one spelling that ends with a slash, for comparison with other shares. */
+    public String place() {
+        StringBuilder place = new StringBuilder(volume).append('/');
+        for (String part : directory().split("/")) {
+            if (!part.isEmpty() && !part.equals(".")) {
+                place.append(part).append('/');
+            }
+        }
+        return place.toString();
+    }
+
+    /** The places from the volume's root down to this share's. */
+    public List<String> placeAndParents() {
+        String place = place();
+        List<String> all = new ArrayList<>();
+        for (int slash = place.indexOf('/'); slash >= 0; slash = place.indexOf('/', slash + 1)) {
+            all.add(place.substring(0, slash + 1));
+        }
+        return all;
+    }
+
+    /** Whether the share's directory is, or is below, this directory of the volume's root. */
+    public boolean isIn(String top) {
+        return place().startsWith(volume + "/" + top + "/");
+    }
+
+    /** Whether the share's directory or name depends on who connects. */
+    @JsonIgnore
+    public boolean isPerUser() {
+        return protocol == Protocol.SMB
+                && (name.equalsIgnoreCase("homes") || !SmbVariables.in(path).isEmpty());
+    }
+
+    /** The start of a command for this share, such as {@code sfo share set g1 docs --smb}. */
+    public String command(String verb, String group) {
+        return "sfo share " + verb + " " + group + " " + ShellWord.of(name) + " --"
+                + protocol.name().toLowerCase(Locale.ROOT);
+    }
+
+    public Share withPath(String changed) {
+        return new Share(name, protocol, volume, changed, readOnly, guest, clients, id, options);
+    }
+
+    Share withClients(List<String> changed) {
+        return new Share(name, protocol, volume, path, readOnly, guest, changed, id, options);
+    }
+
+    Share asReadOnly() {
+        return new Share(name, protocol, volume, path, true, guest, clients, id, options);
     }
 
     public Share withOptions(Map<String, String> changed) {

@@ -25,6 +25,10 @@ public final class SmbModules {
         return group.shares().stream().anyMatch(share -> share.options().containsKey(MODULES));
     }
 
+    public static boolean hasWindowsAcls(Share share) {
+        return Rights.listed(share, MODULES).contains("acl_xattr");
+    }
+
     public static boolean showsPreviousVersions(GroupDefinition group) {
         return withPreviousVersions(group, group.shares()).stream()
                 .anyMatch(share ->

@@ -309,7 +309,7 @@ public final class Stored {
 
     private static IscsiTarget guarded() {
         return new IscsiTarget(
-                DISKS.name(), DISKS.iqn(), DISKS.id(), DISKS.luns(), List.of(), List.of(), Optional.of("vm-1"));
+                DISKS.name(), DISKS.iqn(), DISKS.id(), DISKS.luns(), List.of(), List.of(), Optional.of("vm-1"), false);
     }
 
     /** A definition whose lease and witness are being changed. */

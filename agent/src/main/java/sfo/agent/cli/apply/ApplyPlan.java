@@ -9,9 +9,11 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.config.load.Section;
+import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.Engine;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Share;
@@ -37,20 +39,26 @@ public final class ApplyPlan {
     /** @param rehearsable whether the command can be tried with {@code --dry-run} before the earlier steps have run */
     public record Command(List<String> arguments, boolean rehearsable) implements Step {}
 
-    /** One step that applies all changes to the shares. */
-    public record Shares(UnaryOperator<GroupDefinition> change) implements Step {}
+    /**
+     * One step that applies all changes to the shares.
+     *
+     * @param change inspects the directories of new shares, which may be on a volume that an earlier step adds
+     */
+    public record Shares(Supplier<UnaryOperator<GroupDefinition>> change) implements Step {}
 
     /**
      * The facts about the site that planning needs.
      *
      * @param appliances all known appliances, including witnesses
      * @param shareFault returns why a server would reject a share, or empty if it would accept it
+     * @param contents inspects the directory of a share of the named group
      */
     public record Site(
             List<GroupDefinition> groups,
             List<String> appliances,
             Optional<Engine> defaultEngine,
             BiFunction<GroupDefinition, Share, Optional<String>> shareFault,
+            BiFunction<String, Share, DirectoryContents> contents,
             Instant now) {}
 
     final Site site;

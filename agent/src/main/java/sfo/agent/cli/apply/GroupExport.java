@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import sfo.agent.rules.definition.GroupSetting;
+import sfo.protocol.model.Audience;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.ContinuousShares;
@@ -21,6 +22,7 @@ import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
+import sfo.protocol.model.Rights;
 import sfo.protocol.model.Route;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Tiebreaker;
@@ -135,16 +137,21 @@ public final class GroupExport {
         }
         options.remove(ContinuousShares.OPTION);
         options.remove(Durability.OPTION);
+        options.keySet().removeAll(List.of(Rights.WRITE, Rights.READ));
+        boolean everyone = options.remove(Audience.OPTION, Audience.EVERYONE);
         return new Entry()
                 .put("name", share.name())
                 .put("protocol", share.protocol())
                 .put("volume", share.volume())
-                .put("path", share.path())
+                .put("path", share.shownPath())
+                .put("write", Rights.of(share).write())
+                .put("read", Rights.of(share).read())
                 .put("read-only", share.readOnly())
                 .put("guest", share.guest())
                 .put("continuous", ContinuousShares.isOne(share))
                 .put("durability", share.options().getOrDefault(Durability.OPTION, ""))
                 .put("clients", inline ? rules : share.clients())
+                .put("everyone", everyone)
                 .put("options", options);
     }
 
@@ -154,6 +161,7 @@ public final class GroupExport {
                 .put("iqn", target.iqn())
                 .put("initiators", target.initiators())
                 .put("clients", target.clients())
+                .put("everyone", target.everyone())
                 .put("chap-user", target.chapUser().orElse(""))
                 .put(
                         "luns",

@@ -9,10 +9,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
+import java.util.function.Supplier;
 import sfo.agent.cli.apply.ApplyPlan.Action;
+import sfo.agent.rules.access.ShareDefaults;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.config.load.Section;
+import sfo.protocol.model.Audience;
 import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Durability;
 import sfo.protocol.model.GroupDefinition;
@@ -20,6 +22,7 @@ import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
+import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 
 /** Plans a group's shares as one change. A file entry replaces the share's whole definition. */
@@ -28,15 +31,34 @@ record SharePlanner(ApplyPlan plan) {
         Map<String, Share> unlisted = new LinkedHashMap<>();
         plan.draft.shares().forEach(share -> unlisted.put(title(share).toLowerCase(Locale.ROOT), share));
         Set<String> listed = new HashSet<>();
+        List<Map.Entry<Section, Share>> entries = file.objects("shares").stream()
+                .flatMap(object -> read(object).map(share -> Map.entry(object, share)).stream())
+                .toList();
+        // A file from before release 0.5.0 can rebuild a group, and then means "data" by a missing path.
+        boolean sharesData = plan.draft.shares().isEmpty()
+                && entries.stream()
+                        .map(Map.Entry::getValue)
+                        .noneMatch(share ->
+                                Rights.of(share).exist() || Audience.of(share).isPresent());
+        GroupDefinition before = plan.draft;
         List<Share> changed = new ArrayList<>();
-        for (Section object : file.objects("shares")) {
-            read(object).ifPresent(wanted -> {
-                String key = title(wanted).toLowerCase(Locale.ROOT);
-                if (!listed.add(key)) {
-                    object.problem("name", "a name that no earlier share of this protocol has");
-                } else if (differs(Optional.ofNullable(unlisted.remove(key)), wanted)
-                        && object.check(() -> validate(wanted))) {
+        List<Supplier<Share>> atRunTime = new ArrayList<>();
+        for (Map.Entry<Section, Share> entry : entries) {
+            Share asked = entry.getValue();
+            String key = title(asked).toLowerCase(Locale.ROOT);
+            if (!listed.add(key)) {
+                entry.getKey().problem("name", "a name that no earlier share of this protocol has");
+                continue;
+            }
+            Optional<Share> existing = Optional.ofNullable(unlisted.remove(key));
+            Supplier<Share> completed =
+                    () -> completed(before, existing, sharesData ? asked.withPath(asked.shownPath()) : asked);
+            entry.getKey().check(() -> {
+                Share wanted = completed.get();
+                if (differs(existing, wanted)) {
+                    validate(wanted);
                     changed.add(wanted);
+                    atRunTime.add(completed);
                 }
             });
         }
@@ -44,15 +66,24 @@ record SharePlanner(ApplyPlan plan) {
                 .filter(share -> plan.removes(title(share)))
                 .toList();
         if (!changed.isEmpty() || !removed.isEmpty()) {
-            UnaryOperator<GroupDefinition> change =
-                    group -> DefinitionRules.withReplacedShares(group, changed, removed);
             try {
-                plan.draft = change.apply(plan.draft);
+                plan.draft = DefinitionRules.withReplacedShares(before, changed, removed);
             } catch (Invalid e) {
                 file.problem("shares", "shares that fit together: " + e.getMessage(), "[ … ]");
             }
-            plan.add(new ApplyPlan.Shares(change));
+            plan.add(new ApplyPlan.Shares(() -> {
+                List<Share> shares = atRunTime.stream().map(Supplier::get).toList();
+                return group -> DefinitionRules.withReplacedShares(group, shares, removed);
+            }));
         }
+    }
+
+    private Share completed(GroupDefinition group, Optional<Share> existing, Share asked) {
+        return existing.filter(former -> former.volume().equals(asked.volume())
+                        && (asked.path().isEmpty() || former.place().equals(asked.place())))
+                .map(former -> ShareDefaults.forChanged(group, former, asked))
+                .orElseGet(() -> ShareDefaults.forNew(
+                        group, asked, share -> plan.site.contents().apply(plan.name, share)));
     }
 
     private static String title(Share share) {
@@ -99,6 +130,15 @@ record SharePlanner(ApplyPlan plan) {
         object.value("durability", Values.word("strict", "client", Durability.INHERITED))
                 .filter(value -> !value.equals(Durability.INHERITED))
                 .ifPresent(value -> options.put(Durability.OPTION, value));
+        for (String key : List.of(Rights.WRITE, Rights.READ)) {
+            String names = Rights.value(object.values(key, Function.identity()));
+            if (!names.isEmpty()) {
+                options.put(key, names);
+            }
+        }
+        if (Values.flag(object, "everyone").orElse(false)) {
+            options.put(Audience.OPTION, Audience.EVERYONE);
+        }
         List<Share> read = new ArrayList<>();
         plan.ifValid(
                 object,

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import sfo.agent.cli.apply.ApplyPlan.Action;
 import sfo.agent.cli.command.Sizes;
+import sfo.agent.rules.access.OpenAccess;
 import sfo.agent.rules.definition.TargetRules;
 import sfo.config.load.Section;
 import sfo.protocol.control.Requests;
@@ -25,7 +26,20 @@ record TargetPlanner(ApplyPlan plan) {
     private record Disk(Section object, Optional<Integer> number, String volume, long bytes) {}
 
     private record Access(
-            List<String> initiators, List<String> clients, Optional<String> user, Optional<String> secret) {
+            List<String> initiators,
+            List<String> clients,
+            Optional<String> user,
+            Optional<String> secret,
+            boolean everyone) {
+        /** Empty if the entry leaves it open who may log in. */
+        Optional<List<String>> statedClients() {
+            return Optional.of(clients).filter(list -> everyone || isRestricted());
+        }
+
+        boolean isRestricted() {
+            return !initiators.isEmpty() || !clients.isEmpty() || user.isPresent();
+        }
+
         Requests.Chap chap(String name) {
             return new Requests.Chap(
                     name,
@@ -48,10 +62,14 @@ record TargetPlanner(ApplyPlan plan) {
                 object.values("initiators", IscsiTarget::initiator),
                 object.values("clients", Cidr::client),
                 object.value("chap-user", IscsiTarget::user),
-                object.value("chap-secret-file", Values::absolutePath));
+                object.value("chap-secret-file", Values::absolutePath),
+                Values.flag(object, "everyone").orElse(false));
         List<Section> luns = object.objects("luns");
         List<Disk> disks = luns.stream().flatMap(lun -> read(lun).stream()).toList();
         plan.ifValid(object, () -> {
+            if (access.everyone && access.isRestricted()) {
+                throw new Invalid("everyone", true, "either everyone, or clients, initiators and chap-user");
+            }
             if (luns.isEmpty()) {
                 throw new Invalid("luns", "", "a list such as [ { size = 100G } ]");
             }
@@ -83,7 +101,8 @@ record TargetPlanner(ApplyPlan plan) {
                 List.of(new Requests.NewLun(first.volume, first.bytes)),
                 access.initiators,
                 access.clients,
-                chap);
+                chap,
+                access.everyone);
         if (first.number.orElse(1) != 1) {
             first.object.problem("number", "1, because the LUNs of a new target are numbered in order");
         }
@@ -91,6 +110,7 @@ record TargetPlanner(ApplyPlan plan) {
                 plan.draft, TargetRules.made(plan.draft, asked, TargetPlanner::serial, plan.site.groups()));
         plan.differs(Action.CREATE, "target " + name, "LUN 1 of " + Entry.size(first.bytes));
         plan.run(withAccess(new Arguments("target create", plan.name, name), access, chap)
+                .with("everyone", access.everyone)
                 .with("iqn", iqn.orElse(""))
                 .with("volume", first.volume)
                 .with("size", first.bytes));
@@ -105,13 +125,16 @@ record TargetPlanner(ApplyPlan plan) {
         if (!iqn.orElse(target.iqn()).equals(target.iqn())) {
             throw new Invalid("iqn", iqn.orElseThrow(), target.iqn() + ", because initiators know the target by it");
         }
+        if (access.statedClients().isEmpty() && !target.admitsAll()) {
+            throw OpenAccess.refusal(plan.draft, target);
+        }
         boolean newUser = !access.user.equals(target.chapUser());
         Optional<Requests.Chap> chap = access.user.filter(any -> newUser).map(access::chap);
         IscsiTarget changed = apply(new Requests.TargetChange(
                 plan.name,
                 target.name(),
                 Optional.of(access.initiators),
-                Optional.of(access.clients),
+                access.statedClients(),
                 List.of(),
                 List.of(),
                 newUser ? Optional.of(chap) : Optional.empty()));

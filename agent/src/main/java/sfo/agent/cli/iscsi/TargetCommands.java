@@ -95,7 +95,7 @@ public final class TargetCommands extends CommandGroup {
             name = "create",
             description = {
                 "Create an iSCSI target with one or more LUNs.",
-                "The target is available immediately.",
+                "The target is available immediately. It needs --client, --initiator, --chap-user or --everyone.",
                 "Each new LUN is a fully allocated file, luns/NAME-NUMBER, on the volume. If the file exists, it is"
                         + " served with its current contents. On a synchronous mirror, a write is acknowledged when it is on"
                         + " disk on both replicas."
@@ -103,7 +103,7 @@ public final class TargetCommands extends CommandGroup {
             footer = {
                 "",
                 "Examples:",
-                "  sfo target create g1 vm --volume tank --size 100G",
+                "  sfo target create g1 vm --volume tank --size 100G --client 10.77.0.21",
                 "  sfo target create g1 db --volume tank --size 10G --size 200G --initiator iqn.1993-08.org.debian:01:ab12",
                 "  sfo target create g1 db --volume tank --size 10G --chap-user db-1 --chap-secret /root/db-1",
                 "  sfo target create g1 esx --volume tank --size 1T --client 10.77.0.0/24 --iqn iqn.2024-07.internal.example:esx"
@@ -138,9 +138,7 @@ public final class TargetCommands extends CommandGroup {
         @Option(
                 names = "--initiator",
                 paramLabel = "IQN",
-                description =
-                        "Allow only this initiator to log in. Can be repeated, but not combined with --client. Default:"
-                                + " all initiators.")
+                description = "Allow only this initiator to log in. Can be repeated, but not combined with --client.")
         List<String> initiators = new ArrayList<>();
 
         @Option(
@@ -148,8 +146,11 @@ public final class TargetCommands extends CommandGroup {
                 paramLabel = "ADDRESS|NET/PREFIX",
                 description =
                         "Allow logins only from this address or network. PREFIX is a prefix length or a dotted netmask."
-                                + " Can be repeated. Default: all addresses.")
+                                + " Can be repeated.")
         List<String> clients = new ArrayList<>();
+
+        @Option(names = "--everyone", description = "Allow logins from every host that can reach the address.")
+        boolean everyone;
 
         @Option(
                 names = "--chap-user",
@@ -171,12 +172,15 @@ public final class TargetCommands extends CommandGroup {
         protected Answer run() {
             GroupDefinition definition = definition();
             who(initiators, clients);
+            if (everyone && !(initiators.isEmpty() && clients.isEmpty())) {
+                throw new Session.Usage("--everyone cannot be combined with --initiator or --client");
+            }
             Optional<Requests.Chap> chap = chap(chapUser, chapSecret);
             Optional<String> chosen = Optional.ofNullable(iqn).map(IscsiTarget::iqn);
             String on = volume(volume, definition);
             List<NewLun> luns = luns(on, sizes.isEmpty() ? List.of(askedSize()) : sizes);
             Requests.NewTarget target = new Requests.NewTarget(
-                    group, name, chosen, luns, List.copyOf(initiators), normalizedClients(clients), chap);
+                    group, name, chosen, luns, List.copyOf(initiators), normalizedClients(clients), chap, everyone);
             return dryRun.on
                     ? preview(definition, target)
                     : session().await(operations().targets().createTarget(target, operator()));

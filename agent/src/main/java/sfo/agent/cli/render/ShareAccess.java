@@ -5,16 +5,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import sfo.protocol.model.Audience;
 import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Durability;
 import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
+import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 
 /** The ACCESS and CLIENTS columns of share tables. */
 public final class ShareAccess {
     /** The options that change who can connect, or what a client can see or do. */
     private static final List<String> SHOWN = List.of(
+            Rights.WRITE,
+            Rights.READ,
             "valid users",
             "invalid users",
             "admin users",
@@ -50,6 +54,8 @@ public final class ShareAccess {
                     .map(rule -> rule.settings().getOrDefault(NfsClient.ACCESS, ""))
                     .collect(Collectors.toSet());
             rights = granted.size() > 1 ? "per-client" : granted.contains("RO") ? "read" : rights;
+        } else if (!Rights.of(share).read().isEmpty() && !share.readOnly()) {
+            rights = Rights.of(share).write().isEmpty() ? "read" : "per-user";
         } else if (share.options().containsKey(share.readOnly() ? "write list" : "read list")) {
             rights = "per-user";
         }
@@ -68,7 +74,8 @@ public final class ShareAccess {
         rules.forEach(rule -> lines.add(rule.toString()));
         for (String key : SHOWN) {
             String value = share.options().get(key);
-            boolean usual = key.startsWith("Anonymous_") && NOBODY.equals(value);
+            boolean usual = (key.startsWith("Anonymous_") && NOBODY.equals(value))
+                    || (key.equals(Rights.WRITE) && Rights.ALL.equals(value));
             boolean overridden = !rules.isEmpty()
                     && rules.stream().allMatch(rule -> rule.settings().containsKey(key));
             if (value != null && !usual && !overridden) {
@@ -91,7 +98,9 @@ public final class ShareAccess {
     }
 
     private static String addresses(Share share) {
-        String allowed = String.join(" ", share.clients());
+        String allowed = Audience.of(share).filter(Audience.LOCAL::equals).isPresent()
+                ? "local networks"
+                : String.join(" ", share.clients());
         String denied = share.options().getOrDefault("hosts deny", "");
         if (denied.equalsIgnoreCase("all")) {
             return allowed.isEmpty() ? "nobody" : allowed;
@@ -103,7 +112,10 @@ public final class ShareAccess {
         if (!allowed.isEmpty()) {
             return allowed;
         }
-        return share.options().containsKey("valid users") || share.options().containsKey("invalid users")
+        Rights rights = Rights.of(share);
+        return share.options().containsKey("valid users")
+                        || share.options().containsKey("invalid users")
+                        || (rights.exist() && !rights.isUnrestricted())
                 ? "any address"
                 : share.protocol() == Share.Protocol.SMB && !share.guest() ? "any user" : "everyone";
     }

@@ -6,11 +6,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.AcceptExposure;
 import sfo.agent.cli.command.CommandGroup;
 import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Look;
@@ -18,6 +20,7 @@ import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.ShareAccess;
 import sfo.agent.cli.render.Table;
+import sfo.agent.rules.access.ShareDefaults;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.control.Requests;
@@ -27,6 +30,7 @@ import sfo.protocol.model.Durability;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.Names;
+import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 
 @Command(
@@ -36,6 +40,7 @@ import sfo.protocol.model.Share;
             ShareCommands.Create.class,
             ShareImport.class,
             ShareCommands.ListVerb.class,
+            ShowShare.class,
             ShareCommands.SetVerb.class,
             ReopenShares.class,
             EndGrace.class,
@@ -102,7 +107,8 @@ final class ShareCommands extends CommandGroup {
                     : normalizedClients(arguments);
         }
 
-        final List<Share> named(GroupDefinition definition) {
+        /** The SMB share and the NFS export of this name. */
+        static List<Share> named(GroupDefinition definition, String name) {
             Names.smbShare(name);
             List<Share> named = definition.shares().stream()
                     .filter(s -> s.name().equals(name))
@@ -128,9 +134,9 @@ final class ShareCommands extends CommandGroup {
             footer = {
                 "",
                 "Examples:",
-                "  sfo share create g1 docs --smb --volume tank --path docs",
-                "  sfo share create g1 build --nfs --volume tank --path build --client 10.77.0.0/24 --read-only",
-                "  sfo share create g1 vm --nfs --path vm --mount-path /srv/vm --client \"10.0.0.5(rw,no_root_squash)\""
+                "  sfo share create g1 sales --smb --write @sales --read auditor",
+                "  sfo share create g1 build --nfs --volume tank --client 10.77.0.0/24 --read-only",
+                "  sfo share create g1 vm --nfs --mount-path /srv/vm --client \"10.0.0.5(rw,no_root_squash)\""
             })
     static final class Create extends OnShare {
         @Option(
@@ -143,7 +149,8 @@ final class ShareCommands extends CommandGroup {
         @Option(
                 names = "--path",
                 paramLabel = "PATH",
-                description = "The directory to share, relative to the volume's root. Default: data.")
+                description =
+                        "The directory to share, relative to the volume's root. Default: a new directory with the share's name.")
         String path = "";
 
         @Option(names = "--read-only", description = "Make the share read-only.")
@@ -151,11 +158,20 @@ final class ShareCommands extends CommandGroup {
 
         @Option(
                 names = "--create-directories",
-                description = "Create the directory if it is missing, writable for the share's users.")
+                description = "Create the directory that --path names, if it is missing.")
         boolean createDirectories;
 
-        @Option(names = "--guest", description = "Allow access without a user name and password.")
+        @Option(
+                names = "--guest",
+                description =
+                        "Allow access without a user name and password, by default only from the failover interface's networks.")
         boolean guest;
+
+        @Mixin
+        AccessArguments access = new AccessArguments();
+
+        @Mixin
+        AcceptExposure exposure = new AcceptExposure();
 
         @Option(names = "--continuous", negatable = true, description = CONTINUOUS)
         boolean continuous;
@@ -170,7 +186,7 @@ final class ShareCommands extends CommandGroup {
                         "Allow access only from this client: an address or a network (NET/PREFIX or NET/NETMASK). For NFS, also a host name, a wildcard, an"
                                 + " @netgroup or *, optionally with its own rights: CLIENT(OPTION,...). Options: rw, ro, none,"
                                 + " root_squash, no_root_squash, all_squash, anonuid=ID, anongid=ID, secure, insecure, vers=3,"
-                                + " vers=4. Can be repeated. Default: all clients.")
+                                + " vers=4. Can be repeated. An NFS export needs this or --everyone.")
         List<String> clients = new ArrayList<>();
 
         @Mixin
@@ -196,6 +212,7 @@ final class ShareCommands extends CommandGroup {
             String chosen = volume(volume, definition);
             Map<String, String> derived = export.paths(protocol, name);
             List<String> allowed = clients(protocol, clients, readOnly, derived);
+            derived.putAll(access.options(readOnly, !clients.isEmpty()));
             derived.values().removeIf(String::isEmpty);
             options.putAll(derived);
             if (!durability.equals(Durability.INHERITED)) {
@@ -204,18 +221,18 @@ final class ShareCommands extends CommandGroup {
             if (continuous) {
                 options.put(ContinuousShares.OPTION, "yes");
             }
-            Requests.NewShare share =
-                    new Requests.NewShare(name, protocol, chosen, path, readOnly, guest, allowed, options);
-            // Validate the share before sending the request.
-            share.as(1);
-            if (dryRun.on) {
-                return SharePreview.of(this, definition, now -> DefinitionRules.withShares(now, List.of(share)));
-            }
-            return session()
-                    .await(operations()
-                            .shares()
-                            .createShares(
-                                    new Requests.NewShares(group, List.of(share), createDirectories), operator()));
+            Share asked = new Requests.NewShare(name, protocol, chosen, path, readOnly, guest, allowed, options).as(1);
+            DefinitionRules.requireUnusedName(definition, asked);
+            Requests.NewShares shares = new Requests.NewShares(
+                    group,
+                    List.of(Requests.NewShare.of(ShareDefaults.forNew(
+                            definition, asked, share -> operations().shares().contents(group, share)))),
+                    createDirectories || path.isEmpty());
+            UnaryOperator<GroupDefinition> change = now -> DefinitionRules.withShares(now, shares.shares());
+            return exposure.refusal(definition, change.apply(definition), false)
+                    .orElseGet(() -> dryRun.on
+                            ? SharePreview.of(this, definition, change)
+                            : session().await(operations().shares().createShares(shares, operator())));
         }
     }
 
@@ -254,7 +271,7 @@ final class ShareCommands extends CommandGroup {
                 share.name(),
                 share.protocol().name().toLowerCase(Locale.ROOT),
                 share.volume(),
-                share.path().isEmpty() ? "data" : share.path(),
+                share.shownPath(),
                 ShareAccess.rights(share),
                 ShareAccess.describe(share));
     }
@@ -265,6 +282,7 @@ final class ShareCommands extends CommandGroup {
             footer = {
                 "",
                 "Examples:",
+                "  sfo share set g1 sales --write @sales --write ann --read auditor",
                 "  sfo share set g1 docs --read-only",
                 "  sfo share set g1 docs --read-write --client 10.77.0.0/24 --client 10.78.0.5",
                 "  sfo share set g1 docs --nfs --client \"10.0.0.5(rw)\" --client \"*.example.com(ro)\"",
@@ -306,8 +324,11 @@ final class ShareCommands extends CommandGroup {
         @Mixin
         NfsArguments export = new NfsArguments();
 
-        @Option(names = "--everyone", description = "Allow access from all clients.")
-        boolean everyone;
+        @Mixin
+        AccessArguments access = new AccessArguments();
+
+        @Mixin
+        AcceptExposure exposure = new AcceptExposure();
 
         @Option(
                 names = "--option",
@@ -317,12 +338,15 @@ final class ShareCommands extends CommandGroup {
 
         @Override
         protected Answer run() {
-            if ((readOnly && readWrite) || (everyone && clients != null)) {
-                throw new Session.Usage(
-                        "--read-only cannot be combined with --read-write, nor --client with --everyone");
+            if (readOnly && readWrite) {
+                throw new Session.Usage("--read-only cannot be combined with --read-write");
             }
-            Optional<Boolean> only = readOnly || readWrite ? Optional.of(readOnly) : Optional.empty();
-            Optional<List<String>> given = everyone ? Optional.of(List.of()) : Optional.ofNullable(clients);
+            options.putAll(access.options(readOnly, clients != null));
+            // Naming writers makes a share writable.
+            boolean writable =
+                    readWrite || !options.getOrDefault(Rights.WRITE, Rights.ALL).matches("\\*?");
+            Optional<Boolean> only = readOnly || writable ? Optional.of(readOnly) : Optional.empty();
+            Optional<List<String>> given = access.everyone ? Optional.of(List.of()) : Optional.ofNullable(clients);
             given.ifPresent(this::checkSyntax);
             if (durability != null) {
                 options.put(Durability.OPTION, durability.equals(Durability.INHERITED) ? "" : durability);
@@ -332,10 +356,10 @@ final class ShareCommands extends CommandGroup {
             }
             if (only.isEmpty() && given.isEmpty() && guest == null && options.isEmpty() && export.isEmpty()) {
                 throw new Session.Usage(
-                        "nothing to change: expected --read-only, --read-write, --guest, --no-guest,"
+                        "nothing to change: expected --write, --read, --read-only, --read-write, --guest, --no-guest,"
                                 + " --continuous, --no-continuous, --durability, --client, --everyone, --mount-path or --option");
             }
-            List<Share> named = named(known(group));
+            List<Share> named = named(known(group), name);
             Share.Protocol protocol = protocol(named);
             Optional<Share> before =
                     named.stream().filter(share -> share.protocol() == protocol).findFirst();
@@ -345,9 +369,11 @@ final class ShareCommands extends CommandGroup {
             options.putAll(derived);
             Requests.ShareChange change =
                     new Requests.ShareChange(group, name, protocol, only, Optional.ofNullable(guest), allowed, options);
-            return dryRun.on
-                    ? SharePreview.of(this, known(group), now -> DefinitionRules.withChanged(now, change))
-                    : session().await(operations().shares().changeShare(change, operator()));
+            GroupDefinition definition = known(group);
+            return exposure.refusal(definition, DefinitionRules.withChanged(definition, change), false)
+                    .orElseGet(() -> dryRun.on
+                            ? SharePreview.of(this, definition, now -> DefinitionRules.withChanged(now, change))
+                            : session().await(operations().shares().changeShare(change, operator())));
         }
     }
 
@@ -358,7 +384,7 @@ final class ShareCommands extends CommandGroup {
     static final class Destroy extends OnShare {
         @Override
         protected Answer run() {
-            Share.Protocol protocol = protocol(named(known(group)));
+            Share.Protocol protocol = protocol(named(known(group), name));
             if (dryRun.on) {
                 return DryRun.of(
                         this,

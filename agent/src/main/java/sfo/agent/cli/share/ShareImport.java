@@ -5,14 +5,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import sfo.agent.cli.command.AcceptExposure;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.Table;
+import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.definition.ImportRules;
 import sfo.agent.rules.definition.ImportRules.Root;
 import sfo.ops.api.Call;
@@ -70,6 +73,9 @@ final class ShareImport extends Subcommand {
             description = "Import nothing, and exit with code 3, unless every share can be imported.")
     boolean strict;
 
+    @Mixin
+    AcceptExposure exposure = new AcceptExposure();
+
     @Override
     protected Answer run() {
         GroupDefinition definition = known(Names.name("group", group));
@@ -95,6 +101,13 @@ final class ShareImport extends Subcommand {
                             List.of())
                     .with(view);
         }
+        Requests.NewShares shares = new Requests.NewShares(
+                group, view.shares().stream().map(Import.Taken::share).toList(), createDirectories);
+        Optional<Answer> exposed =
+                exposure.refusal(definition, DefinitionRules.withShares(definition, shares.shares()), true);
+        if (exposed.isPresent()) {
+            return exposed.get().with(view);
+        }
         if (dryRun) {
             return Answer.done(count(view) + " would be imported. No changes were made.", view);
         }
@@ -104,8 +117,6 @@ final class ShareImport extends Subcommand {
         if (!session().confirmed("Import " + count(view) + " into group " + group + "?", yes)) {
             return Session.unchanged();
         }
-        Requests.NewShares shares = new Requests.NewShares(
-                group, view.shares().stream().map(Import.Taken::share).toList(), createDirectories);
         Answer answer = session().await(operations().shares().createShares(shares, operator()));
         if (answer.exit() == ExitCode.DONE && view.imported() < view.found()) {
             answer = new Answer(

@@ -8,9 +8,10 @@ import sfo.agent.cli.command.DryRun;
 import sfo.agent.cli.command.Session;
 import sfo.agent.cli.command.Subcommand;
 import sfo.agent.cli.render.ShareAccess;
-import sfo.agent.rules.readiness.ExposureRules;
+import sfo.agent.rules.access.ExposureRules;
 import sfo.protocol.control.Answer;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Reason;
 import sfo.protocol.model.Share;
 
 /** The dry run of a command that creates or changes a share. */
@@ -31,13 +32,17 @@ final class SharePreview {
         if (fault.isPresent()) {
             throw new Session.Usage(fault.get());
         }
+        List<Reason> mistyped = command.operations().shares().mistypedNames(before, after);
+        if (!mistyped.isEmpty()) {
+            return Answer.refused("Request refused. No changes were made.", mistyped);
+        }
         String subject = share.protocol() + " share " + share.name();
         String plan = before.shares().stream()
                 .filter(former -> former.id() == share.id())
                 .findFirst()
                 .map(former -> "Change " + subject + ".\nBefore: " + access(former) + "\nAfter: " + access(share))
                 .orElse("Create " + subject + " on the directory "
-                        + (share.path().isEmpty() ? share.directory() : share.path()) + " of volume " + share.volume()
+                        + share.shownPath() + " of volume " + share.volume()
                         + ".\nAccess: " + access(share));
         return DryRun.of(command, before.name(), change, plan).besides(ExposureRules.involving(after, changed));
     }

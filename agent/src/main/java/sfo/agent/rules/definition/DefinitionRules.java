@@ -11,9 +11,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import sfo.agent.rules.access.ShareDefaults;
 import sfo.agent.rules.readiness.Prerequisites;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Views;
+import sfo.protocol.model.Audience;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.Cidr;
 import sfo.protocol.model.Domain;
@@ -27,6 +29,7 @@ import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.NfsExports;
 import sfo.protocol.model.Nic;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.Terms;
 import sfo.protocol.model.Volume;
@@ -420,11 +423,21 @@ public final class DefinitionRules {
             }
             Share share = n.as(++id);
             if (!names.add(ImportRules.key(share))) {
-                throw Invalid.exists(n.protocol() + " share", n.name(), "a name that is not already in use");
+                throw nameInUse(share);
             }
             shares.add(share);
         }
         return checkedShares(d.withShares(List.copyOf(shares)));
+    }
+
+    public static void requireUnusedName(GroupDefinition d, Share share) {
+        if (find(d.shares(), share.protocol(), share.name()) >= 0) {
+            throw nameInUse(share);
+        }
+    }
+
+    private static Invalid nameInUse(Share share) {
+        return Invalid.exists(share.protocol() + " share", share.name(), "a name that is not already in use");
     }
 
     /**
@@ -437,15 +450,7 @@ public final class DefinitionRules {
         removed.forEach(share -> shares.remove(ImportRules.key(share)));
         List<Requests.NewShare> added = new ArrayList<>();
         for (Share share : changed) {
-            Requests.NewShare asked = new Requests.NewShare(
-                    share.name(),
-                    share.protocol(),
-                    share.volume(),
-                    share.path(),
-                    share.readOnly(),
-                    share.guest(),
-                    share.clients(),
-                    share.options());
+            Requests.NewShare asked = Requests.NewShare.of(share);
             Share former = shares.get(ImportRules.key(share));
             if (former != null
                     && former.volume().equals(share.volume())
@@ -472,26 +477,36 @@ public final class DefinitionRules {
         int at = need(d, c.protocol(), c.name());
         Share s = d.shares().get(at);
         Map<String, String> options = new HashMap<>(s.options());
+        if (c.clients().isPresent()) {
+            options.remove(Audience.OPTION);
+        }
+        if (!List.of("", Rights.ALL).contains(c.options().getOrDefault(Rights.WRITE, ""))) {
+            // Named writers replace the list of valid users.
+            options.remove(Rights.VALID_USERS);
+        }
         options.putAll(c.options());
         options.values().removeIf(String::isEmpty);
         List<Share> shares = new ArrayList<>(d.shares());
-        shares.set(
-                at,
-                new Share(
-                        s.name(),
-                        s.protocol(),
-                        s.volume(),
-                        s.path(),
-                        c.readOnly().orElse(s.readOnly()),
-                        c.guest().orElse(s.guest()),
-                        c.clients().orElse(s.clients()),
-                        s.id(),
-                        options));
+        Share asked = new Share(
+                s.name(),
+                s.protocol(),
+                s.volume(),
+                s.path(),
+                c.readOnly().orElse(s.readOnly()),
+                c.guest().orElse(s.guest()),
+                c.clients().orElse(s.clients()),
+                s.id(),
+                options);
+        shares.set(at, ShareDefaults.forChanged(d, s, asked));
         return checkedShares(d.withShares(List.copyOf(shares)));
     }
 
     private static GroupDefinition checkedShares(GroupDefinition group) {
-        group.shares().forEach(Durability::setOn);
+        for (Share share : group.shares()) {
+            Durability.setOn(share);
+            Rights.check(share);
+            Audience.check(share);
+        }
         return ShareLimits.sendable(NfsExports.checked(ContinuousRules.checked(group)));
     }
 

@@ -71,17 +71,7 @@ public final class GrowthRules {
         List<Lun> luns = target.luns().stream()
                 .map(lun -> lun.number() == number ? lun.withBytes(bytes) : lun)
                 .toList();
-        return TargetRules.with(
-                group,
-                target,
-                new IscsiTarget(
-                        target.name(),
-                        target.iqn(),
-                        target.id(),
-                        luns,
-                        target.initiators(),
-                        target.clients(),
-                        target.chapUser()));
+        return TargetRules.with(group, target, target.withLuns(luns));
     }
 
     private static void needLarger(String what, long current, long bytes) {

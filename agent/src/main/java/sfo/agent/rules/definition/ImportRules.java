@@ -10,6 +10,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import sfo.agent.rules.access.ShareDefaults;
 import sfo.protocol.control.Import;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
@@ -148,7 +149,7 @@ public final class ImportRules {
                 found.guest(),
                 found.clients(),
                 found.options());
-        share.as(1);
+        ShareDefaults.requireOutsideRecords(share.as(1));
         return share;
     }
 

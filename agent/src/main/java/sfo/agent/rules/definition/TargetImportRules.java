@@ -88,7 +88,8 @@ public record TargetImportRules(
                         .map(name -> name.startsWith("iqn.") ? name.toLowerCase(Locale.ROOT) : name)
                         .toList(),
                 found.clients(),
-                found.chapUser());
+                found.chapUser(),
+                false);
         return new TargetImport.Taken(TargetRules.admitting(draft, target), lost);
     }
 

@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import sfo.agent.rules.access.OpenAccess;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
@@ -47,8 +48,12 @@ public final class TargetRules {
                 luns,
                 n.initiators(),
                 n.clients(),
-                n.chap().map(Requests.Chap::user));
+                n.chap().map(Requests.Chap::user),
+                n.everyone());
         free(d, target);
+        if (target.admitsAll() && !target.everyone()) {
+            throw OpenAccess.refusal(d, target);
+        }
         return admitting(d, target);
     }
 
@@ -112,16 +117,19 @@ public final class TargetRules {
                     "CHAP user", user.get(), "a new user name; changing the secret requires a different user");
         }
         user.ifPresent(name -> freeUser(d, was.name(), name));
-        return admitting(
-                d,
-                new IscsiTarget(
-                        was.name(),
-                        was.iqn(),
-                        was.id(),
-                        luns,
-                        c.initiators().orElse(was.initiators()),
-                        c.clients().orElse(was.clients()),
-                        user));
+        IscsiTarget changed = new IscsiTarget(
+                was.name(),
+                was.iqn(),
+                was.id(),
+                luns,
+                c.initiators().orElse(was.initiators()),
+                c.clients().orElse(was.clients()),
+                user,
+                c.clients().map(List::isEmpty).orElse(was.everyone()));
+        if (changed.admitsAll() && !changed.everyone() && !was.admitsAll()) {
+            throw OpenAccess.refusal(d, changed);
+        }
+        return admitting(d, changed);
     }
 
     private static List<Lun> added(

@@ -14,6 +14,7 @@ import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Permissions;
 import sfo.protocol.model.UnixAccounts;
 
 /** Adds, changes and removes a group's users, and chooses their IDs. An invalid change throws {@link Invalid}. */
@@ -184,7 +185,7 @@ public final class UserRules {
         return groups.stream()
                 .filter(group -> group.members().contains(self))
                 .sorted(Comparator.comparing(GroupDefinition::name))
-                .flatMap(group -> group.users().stream())
+                .flatMap(group -> Permissions.accounts(group).stream())
                 .distinct()
                 .toList();
     }

@@ -94,14 +94,7 @@ public record CopySet(List<CopyManifest> copies) {
                     .flatMap(lun -> change.apply(lun).stream())
                     .toList();
             if (!luns.isEmpty()) {
-                kept.add(new IscsiTarget(
-                        target.name(),
-                        target.iqn(),
-                        target.id(),
-                        luns,
-                        target.initiators(),
-                        target.clients(),
-                        target.chapUser()));
+                kept.add(target.withLuns(luns));
             }
         }
         return List.copyOf(kept);

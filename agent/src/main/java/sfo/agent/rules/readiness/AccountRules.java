@@ -7,15 +7,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.GroupUser;
+import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.ShellWord;
 import sfo.protocol.model.UnixAccounts;
 
 /**
@@ -29,8 +30,6 @@ public final class AccountRules {
     private static final String FORCED = "force ";
     private static final Set<String> LISTS =
             Set.of("valid users", "invalid users", "read list", "write list", "admin users");
-    /** One name in a Samba list, where names with spaces are quoted. */
-    private static final Pattern NAME = Pattern.compile("([@+&]*)(?:\"([^\"]+)\"|([^\\s,;\"]+))");
 
     private AccountRules() {}
 
@@ -44,23 +43,58 @@ public final class AccountRules {
     /** Maps each account to the shares that refer to it. */
     private static Map<String, Set<String>> by(GroupDefinition group) {
         Map<String, Set<String>> by = new TreeMap<>();
-        for (Share share : group.shares()) {
-            share.options().forEach((key, value) -> {
+        for (Share share : new Permissions(group).served()) {
+            for (String key : share.options().keySet()) {
                 boolean forced = key.startsWith(FORCED) && !key.endsWith("mode");
-                Matcher names = NAME.matcher(forced || LISTS.contains(key) ? value : "");
-                while (names.find()) {
-                    String name = names.group(2) == null ? names.group(3) : names.group(2);
-                    boolean isGroup = !names.group(1).isEmpty() || key.equals("force group");
+                for (String entry : forced || LISTS.contains(key) ? Rights.listed(share, key) : List.<String>of()) {
                     // Skip domain accounts. Their IDs are derived from their SIDs, and so are equal on every appliance.
-                    boolean ofDomain = group.domain().isPresent() && name.contains("\\");
-                    if (!ofDomain && !name.contains("%")) { // % starts a Samba macro.
-                        by.computeIfAbsent((isGroup ? "group " : "user ") + name, account -> new TreeSet<>())
+                    boolean ofDomain = group.domain().isPresent() && Rights.isOfDomain(entry);
+                    if (!ofDomain && !entry.contains("%")) { // % starts a Samba macro.
+                        by.computeIfAbsent(
+                                        account(key.equals("force group") ? "@" + entry : entry),
+                                        any -> new TreeSet<>())
                                 .add(share.name());
                     }
                 }
-            });
+            }
         }
         return by;
+    }
+
+    /** The account that an entry such as {@code @staff} names. */
+    public static String account(String entry) {
+        String name = entry.replaceFirst("^[@+&]+", "");
+        return (name.equals(entry) ? "user " : "group ") + name;
+    }
+
+    /** The users and groups that a change adds to the rights of shares. */
+    public static Set<String> addedToRights(GroupDefinition before, GroupDefinition after) {
+        Set<String> names = new TreeSet<>();
+        after.shares().forEach(share -> names.addAll(Rights.of(share).names()));
+        before.shares().forEach(share -> Rights.of(share).names().forEach(names::remove));
+        names.remove(Rights.ALL);
+        return names;
+    }
+
+    /** Refuses a name in a share's rights. */
+    public static Reason mistyped(GroupDefinition group, String name) {
+        String plain = name.replaceFirst("^@", "");
+        boolean isGroup = !plain.equals(name);
+        String remedy;
+        if (Rights.isOfDomain(name)) {
+            remedy = group.domain()
+                    .map(domain -> "name a user as '" + domain.workgroup() + "\\NAME', and a group as '@"
+                            + domain.workgroup() + "\\NAME'")
+                    .orElse("join the domain first; see: sfo domain join --help");
+        } else if (!isGroup
+                && group.users().stream().anyMatch(user -> user.groups().containsKey(plain))) {
+            remedy = "for the group of that name, write @" + plain;
+        } else {
+            remedy = "correct the name, or run: sfo user "
+                    + (isGroup ? "set " + group.name() + " USER --group " : "add " + group.name() + " ")
+                    + ShellWord.of(plain);
+        }
+        return ReasonCode.ACCOUNT_MISSING.blocks(account(name) + " does not exist", remedy);
     }
 
     /**
@@ -81,10 +115,11 @@ public final class AccountRules {
 
     private static boolean isForced(GroupDefinition group, String account) {
         String[] kindAndName = account.split(" ", 2);
-        return group.shares().stream()
-                .map(share -> share.options().getOrDefault(FORCED + kindAndName[0], ""))
-                .anyMatch(value ->
-                        value.replaceFirst("^\\+", "").replace("\"", "").equals(kindAndName[1]));
+        return new Permissions(group)
+                .served().stream()
+                        .map(share -> share.options().getOrDefault(FORCED + kindAndName[0], ""))
+                        .anyMatch(value ->
+                                value.replaceFirst("^\\+", "").replace("\"", "").equals(kindAndName[1]));
     }
 
     /** Formats the content of {@link #FILE}. */

@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import sfo.protocol.control.Views.PluginView;
 import sfo.protocol.control.Views.SurveyView;
+import sfo.protocol.model.Audience;
 import sfo.protocol.model.AutoService;
 import sfo.protocol.model.ContinuousShares;
 import sfo.protocol.model.Destination;
@@ -20,12 +21,14 @@ import sfo.protocol.model.Domain;
 import sfo.protocol.model.Durability;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Lease;
 import sfo.protocol.model.Lun;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.Reason.Weight;
 import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Rights;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
 import sfo.protocol.model.ShareOptions;
@@ -168,6 +171,9 @@ public final class Prerequisites {
             used.put(Feature.NIC_OPTIONS, "the NIC options ipvlan and no-mac-test");
         }
         group.removedUsers().forEach(user -> used.put(Feature.REMOVED_USERS, "the record of removed users"));
+        if (group.targets().stream().anyMatch(IscsiTarget::everyone)) {
+            used.put(Feature.STATED_ACCESS, "--everyone for a target");
+        }
         group.tiebreaker().ifPresent(share -> used.put(Feature.TIEBREAKER, "a tie-breaker"));
         group.drills().ifPresent(schedule -> used.put(Feature.DRILLS, "scheduled drills"));
         group.units().forEach(unit -> used.put(Feature.UNITS, "the systemd units of a group"));
@@ -253,6 +259,12 @@ public final class Prerequisites {
                                 && group.shares().stream()
                                         .anyMatch(share -> share.options().containsKey(ContinuousShares.OPTION))
                         ? Optional.of("continuous shares")
+                        : Optional.empty())
+                .or(() -> !survey.supports(Feature.STATED_ACCESS)
+                                && group.shares().stream()
+                                        .anyMatch(share -> Rights.of(share).exist()
+                                                || Audience.of(share).isPresent())
+                        ? Optional.of("the rights and the default audience of a share")
                         : Optional.empty())
                 .or(() -> group.users().isEmpty() || survey.supports(Feature.GROUP_USERS)
                         ? Optional.empty()

@@ -18,6 +18,7 @@ import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Mac;
 import sfo.protocol.model.MacChoice;
 import sfo.protocol.model.Nic;
+import sfo.protocol.model.Permissions;
 import sfo.protocol.model.ResourceNames;
 import sfo.protocol.model.ServerSettings;
 import sfo.protocol.model.Share;
@@ -309,9 +310,8 @@ public final class Planner {
     }
 
     private static List<Share> of(Input in, Share.Protocol protocol) {
-        return in.group().shares().stream()
-                .filter(s -> s.protocol() == protocol)
-                .toList();
+        return new Permissions(in.group())
+                .served().stream().filter(s -> s.protocol() == protocol).toList();
     }
 
     private static String mountPoint(Input in, String volume) {

@@ -25,6 +25,7 @@ import sfo.config.load.SettingsErrors;
 import sfo.config.load.SettingsErrors.Problem;
 import sfo.config.load.StandaloneFile;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Share;
 
@@ -59,6 +60,8 @@ class ApplyPlanTest {
                 Optional.empty(),
                 (group, share) ->
                         Optional.of("unsupported").filter(any -> share.options().containsKey("preexec")),
+                (group, share) ->
+                        share.directory().equals("data") ? DirectoryContents.FILES : DirectoryContents.MISSING,
                 Instant.EPOCH);
         return StandaloneFile.read(
                 Files.write(folder.resolve("g1.conf"), content), top -> ApplyPlan.of(top, site, prune));

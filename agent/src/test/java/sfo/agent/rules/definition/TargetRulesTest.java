@@ -29,7 +29,7 @@ class TargetRulesTest {
     }
 
     private static Requests.NewTarget wanted(String name, Optional<String> iqn, NewLun... luns) {
-        return new Requests.NewTarget("files", name, iqn, List.of(luns), List.of(), List.of());
+        return new Requests.NewTarget("files", name, iqn, List.of(luns), List.of(), List.of(), Optional.empty(), true);
     }
 
     private static Requests.TargetChange change(String name, List<NewLun> added, Integer... removed) {
@@ -128,7 +128,8 @@ class TargetRulesTest {
                 List.of(DISK),
                 List.of(),
                 List.of(),
-                Optional.of(new Requests.Chap("vm-1", "/root/db")));
+                Optional.of(new Requests.Chap("vm-1", "/root/db")),
+                false);
         refused(() -> TargetRules.made(then, taken, serials, List.of()), "\"vm-1\"", "target vm ");
         assertThat(TargetRules.made(GROUP, taken, serials, List.of()).chapUser())
                 .contains("vm-1");

@@ -7,6 +7,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.Lack;
@@ -105,6 +108,34 @@ public final class DomainMember {
                     + (said.contains("DNS update failed")
                             ? "; the DNS update failed, so add this name to DNS manually"
                             : "");
+        } finally {
+            RunFiles.delete(server.folder());
+        }
+    }
+
+    /** See {@link sfo.ops.api.Host#domainAccounts}. Asks a domain controller, because no server may be running yet. */
+    public synchronized Set<String> existing(String group, Domain domain, Path state, Set<String> names, Call call)
+            throws HostException {
+        String prefix = "(?i)^@?" + Pattern.quote(domain.workgroup() + "\\");
+        String filter = names.stream()
+                .map(name -> "(&(objectClass=" + (name.startsWith("@") ? "group" : "user") + ")(sAMAccountName="
+                        + name.substring(name.indexOf('\\') + 1)
+                                .replace("(", "\\28")
+                                .replace(")", "\\29") + "))")
+                .collect(Collectors.joining("", "(|", ")"));
+        Server server = servers.server(group, "join");
+        SmbServer member = new SmbServer(group, List.of(), Map.of(), state.toString(), Optional.of(domain));
+        try {
+            SmbConf.write(server, SmbConf.render(member, server.folder()));
+            List<String> argv = new ArrayList<>(script(servers, server, "search"));
+            argv.add(filter);
+            List<String> lines = exec.need(call, servers.inView(server, argv, List.of(state)), "")
+                    .lines()
+                    .toList();
+            return names.stream()
+                    .filter(name ->
+                            lines.stream().anyMatch(name.replaceFirst(prefix, "sAMAccountName: ")::equalsIgnoreCase))
+                    .collect(Collectors.toSet());
         } finally {
             RunFiles.delete(server.folder());
         }

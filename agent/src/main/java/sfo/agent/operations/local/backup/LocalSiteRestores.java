@@ -36,9 +36,11 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Progress;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Lun;
+import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.SnapshotName;
@@ -315,13 +317,19 @@ public final class LocalSiteRestores implements SiteRestoreOperations {
                                             + " were changed during the restore, and were left as they are",
                                     "compare them with the copy's manifest")));
         }
-        if (!served.users().isEmpty()) {
-            part.host().userAccounts().orElseThrow().create(served.users(), Call.within(Duration.ofMinutes(10)));
+        GroupDefinition whole = withResources(now, served);
+        List<GroupUser> accounts = Permissions.accounts(whole);
+        if (!accounts.isEmpty()) {
+            part.host().userAccounts().orElseThrow().create(accounts, Call.within(Duration.ofMinutes(10)));
         }
-        part.host().createShareDirectories(now, served.shares());
+        Permissions permissions = new Permissions(whole);
+        part.host().createShareDirectories(now, permissions.served());
+        List<Reason> closed =
+                part.host().setPermissions(whole, permissions.directories(), Call.within(Duration.ofMinutes(10)));
         return await(access.change(
                         name, group -> withResources(group, served), "group " + name + " serves the restored data", by))
-                .besides(warnings);
+                .besides(warnings)
+                .besides(closed);
     }
 
     @Override

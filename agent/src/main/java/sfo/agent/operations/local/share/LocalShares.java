@@ -6,10 +6,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.slf4j.LoggerFactory;
 import sfo.agent.group.GroupsPart;
@@ -17,11 +17,11 @@ import sfo.agent.operations.PeerOperations;
 import sfo.agent.operations.ShareOperations;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.operations.local.access.HostAction;
+import sfo.agent.rules.access.ExposureRules;
+import sfo.agent.rules.access.OpenAccess;
 import sfo.agent.rules.definition.DefinitionRules;
 import sfo.agent.rules.member.core.Answers;
-import sfo.agent.rules.readiness.AccountRules;
 import sfo.agent.rules.readiness.ClientRules;
-import sfo.agent.rules.readiness.ExposureRules;
 import sfo.agent.rules.readiness.NfsHandleRules;
 import sfo.agent.rules.saga.Planner;
 import sfo.ops.api.Call;
@@ -32,8 +32,11 @@ import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
 import sfo.protocol.json.Json;
+import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
+import sfo.protocol.model.Rights;
 import sfo.protocol.model.Share;
 import sfo.protocol.peer.RemoteCommand;
 
@@ -78,6 +81,9 @@ public final class LocalShares implements ShareOperations {
                 c.group(),
                 d -> DefinitionRules.withChanged(d, c),
                 Directories.IGNORED,
+                share -> share.protocol() == c.protocol()
+                        && share.name().equalsIgnoreCase(c.name())
+                        && (c.options().containsKey(Rights.WRITE) || c.options().containsKey(Rights.READ)),
                 c.protocol() + " share " + c.name() + " was changed",
                 by);
     }
@@ -90,16 +96,37 @@ public final class LocalShares implements ShareOperations {
     @Override
     public Optional<String> fault(GroupDefinition group, Share share) {
         try {
-            part.host().prepareShares(group, List.of(share), false);
+            part.host().prepareShares(group, List.of(new Permissions(group).served(share)), false);
             return Optional.empty();
         } catch (HostException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }
     }
 
+    @Override
+    public DirectoryContents contents(String group, Share share) {
+        return part.host().contents(group, share);
+    }
+
+    @Override
+    public List<Reason> mistypedNames(GroupDefinition before, GroupDefinition after) {
+        return new SharePreparation(part.host(), before, after).mistypedNames();
+    }
+
     /** Makes a change after validating the shares that it adds or alters, and warns about files that they expose. */
     public CompletionStage<Answer> validated(
             String group, UnaryOperator<GroupDefinition> change, Directories directories, String done, Operator by) {
+        return validated(group, change, directories, share -> false, done, by);
+    }
+
+    /** @param repeated see {@link SharePreparation#prepare} */
+    private CompletionStage<Answer> validated(
+            String group,
+            UnaryOperator<GroupDefinition> change,
+            Directories directories,
+            Predicate<Share> repeated,
+            String done,
+            Operator by) {
         return access.ifKnown(group, known -> {
             Optional<String> running = known.state().openOperation();
             if (running.isPresent()) {
@@ -108,64 +135,52 @@ public final class LocalShares implements ShareOperations {
             }
             GroupDefinition before = known.state().definition().orElseThrow();
             GroupDefinition after = change.apply(before);
-            Set<Share> unchanged = Set.copyOf(before.shares());
-            List<Share> changed = after.shares().stream()
-                    .filter(share -> !unchanged.contains(share))
-                    .toList();
+            SharePreparation preparation = new SharePreparation(part.host(), before, after);
             boolean active = access.notNow(group, known).isEmpty();
-            boolean mounted = directories != Directories.IGNORED && active;
             return access.prerequisites.guard(
                     before,
                     after,
                     () -> part.runner()
                             .blocking(() -> {
-                                if (mounted && directories == Directories.CREATED) {
-                                    part.host().createShareDirectories(after, changed);
+                                List<Reason> findings = preparation.check(access.self());
+                                if (active && !blocks(findings)) {
+                                    preparation.prepare(directories, repeated);
                                 }
-                                part.host().prepareShares(after, changed, mounted);
-                                if (active) {
-                                    openDirectories(before, changed);
-                                }
-                                GroupDefinition altered = after.withShares(changed);
-                                return part.host().userAccounts().isEmpty()
-                                        ? List.<Reason>of()
-                                        : AccountRules.missing(
-                                                altered,
-                                                access.self(),
-                                                part.host()
-                                                        .accounts(
-                                                                AccountRules.named(List.of(altered)),
-                                                                Call.within(JOIN)));
+                                return findings;
                             })
-                            .handle((missing, e) -> e == null
-                                    ? changeUnlessBlocked(group, change, missing, done, by)
+                            .handle((findings, e) -> e == null
+                                    ? changeUnlessBlocked(group, change, findings, done, by)
                                     : completedFuture(
                                             Answer.of(ExitCode.ROLLED_BACK, "No changes were made: " + e.getMessage())))
                             .thenCompose(answer -> answer)
-                            .thenApply(answer -> answer.exit() == ExitCode.DONE
-                                    ? answer.besides(ExposureRules.involving(after, changed))
-                                            .besides(NfsHandleRules.warnings(after.withShares(changed)))
-                                            .besides(ClientRules.durability(after.withShares(changed)))
-                                            .besides(ClientRules.overriddenDurability(after))
-                                    : answer));
+                            .thenCompose(answer -> part.runner().waiting(() -> concluded(answer, preparation, after))));
         });
     }
 
-    private void openDirectories(GroupDefinition before, List<Share> changed) throws HostException {
-        for (Share share : changed) {
-            if (before.shares().stream()
-                    .anyMatch(old ->
-                            old.id() == share.id() && old.protocol() == share.protocol() && !old.takesWrites())) {
-                part.host().openShareDirectory(before.name(), share);
+    private static Answer concluded(Answer answer, SharePreparation preparation, GroupDefinition after)
+            throws HostException {
+        if (answer.exit() != ExitCode.DONE) {
+            if (answer.exit() != ExitCode.NEEDS_ATTENTION) {
+                preparation.abandon();
             }
+            return answer;
         }
+        GroupDefinition altered = after.withShares(preparation.changed);
+        return answer.besides(preparation.finish())
+                .besides(ExposureRules.involving(after, preparation.changed))
+                .besides(OpenAccess.of(after, preparation.changed, List.of()))
+                .besides(NfsHandleRules.warnings(altered))
+                .besides(ClientRules.durability(altered))
+                .besides(ClientRules.overriddenDurability(after));
     }
 
     @Override
     public CompletionStage<Answer> destroyShare(String group, Share.Protocol protocol, String name, Operator by) {
-        return access.change(
+        // Another share may now decide the permissions of the directory.
+        return validated(
                 group,
                 d -> DefinitionRules.withoutShare(d, protocol, name),
+                Directories.IGNORED,
                 protocol + " share " + name + " was removed; its files were not deleted",
                 by);
     }
@@ -265,8 +280,12 @@ public final class LocalShares implements ShareOperations {
 
     private CompletionStage<Answer> changeUnlessBlocked(
             String group, UnaryOperator<GroupDefinition> change, List<Reason> findings, String done, Operator by) {
-        return findings.stream().anyMatch(reason -> reason.weight() == Reason.Weight.BLOCKS)
+        return blocks(findings)
                 ? completedFuture(Answer.refused("Request refused. No changes were made.", findings))
                 : access.change(group, change, done, by).thenApply(answer -> answer.besides(findings));
+    }
+
+    private static boolean blocks(List<Reason> findings) {
+        return findings.stream().anyMatch(reason -> reason.weight() == Reason.Weight.BLOCKS);
     }
 }

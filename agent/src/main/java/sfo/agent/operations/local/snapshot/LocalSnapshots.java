@@ -41,6 +41,7 @@ import sfo.protocol.control.Views;
 import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
+import sfo.protocol.model.Permissions;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.SnapshotName;
@@ -340,24 +341,47 @@ public final class LocalSnapshots implements SnapshotOperations {
             if (!against.isEmpty()) {
                 return refused(against);
             }
-            if (found.isEmpty()) {
-                return restoreFromCopy(request, arguments.from().orElseThrow(), arguments.snapshot(), dryRun, progress);
-            }
-            SnapshotView snapshot = found.get();
-            if (!isHere(snapshot) && !request.path().equals("/") && sendsParts(snapshot, surveys)) {
-                return host().restoreFetched(
-                                request,
-                                "snapshot " + snapshot.name() + " on "
-                                        + snapshot.appliance().orElseThrow(),
-                                host().unpacking(members.parts(snapshot, request.path())),
-                                dryRun,
-                                progress);
-            }
-            fetch(snapshot, definition, progress);
-            return dryRun
-                    ? Answer.done("Dry run. No changes were made.", host().preview(request))
-                    : host().restore(request, progress);
+            Answer answer = found.isEmpty()
+                    ? restoreFromCopy(request, arguments.from().orElseThrow(), arguments.snapshot(), dryRun, progress)
+                    : restoreFromSnapshot(request, found.get(), definition, surveys, dryRun, progress);
+            return dryRun || answer.exit() != ExitCode.DONE
+                    ? answer
+                    : answer.besides(withCurrentRights(definition, request));
         });
+    }
+
+    private Answer restoreFromSnapshot(
+            SnapshotRestore request,
+            SnapshotView snapshot,
+            GroupDefinition definition,
+            List<Views.SurveyView> surveys,
+            boolean dryRun,
+            Consumer<Progress> progress)
+            throws HostException {
+        if (!isHere(snapshot) && !request.path().equals("/") && sendsParts(snapshot, surveys)) {
+            return host().restoreFetched(
+                            request,
+                            "snapshot " + snapshot.name() + " on "
+                                    + snapshot.appliance().orElseThrow(),
+                            host().unpacking(members.parts(snapshot, request.path())),
+                            dryRun,
+                            progress);
+        }
+        fetch(snapshot, definition, progress);
+        return dryRun
+                ? Answer.done("Dry run. No changes were made.", host().preview(request))
+                : host().restore(request, progress);
+    }
+
+    /** Restored files have the permissions of their time, and the shares may have had other rights then. */
+    private List<Reason> withCurrentRights(GroupDefinition group, SnapshotRestore request) throws HostException {
+        String place = (request.volume() + request.to() + "/").replace("//", "/");
+        List<Permissions.Directory> directories = new Permissions(group)
+                .directories().stream()
+                        .filter(directory -> place.startsWith(directory.share().place())
+                                || directory.share().place().startsWith(place))
+                        .toList();
+        return part.host().setPermissions(group, directories, Call.within(Duration.ofMinutes(10)));
     }
 
     @Override

@@ -1,4 +1,4 @@
-package sfo.agent.rules.readiness;
+package sfo.agent.rules.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

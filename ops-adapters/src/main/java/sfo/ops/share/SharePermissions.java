@@ -1,0 +1,160 @@
+package sfo.ops.share;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import sfo.ops.api.Call;
+import sfo.ops.api.HostException;
+import sfo.ops.server.ShareDirectories;
+import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Permissions;
+import sfo.protocol.model.Reason;
+import sfo.protocol.model.ReasonCode;
+import sfo.protocol.model.Rights;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.ShellWord;
+import sfo.protocol.model.SmbModules;
+
+/** Checks and sets the permissions of the directories of a group that is served here. */
+public final class SharePermissions {
+    private static final int SHOWN = 20;
+    private static final int OTHERS_ENTER = 01;
+
+    private final GroupDefinition group;
+    private final Map<String, String> mounts;
+    private final Accounts accounts;
+
+    public SharePermissions(GroupDefinition group, Map<String, String> mounts, Accounts accounts) {
+        this.group = group;
+        this.mounts = mounts;
+        this.accounts = accounts;
+    }
+
+    /** Throws if the permissions could not be set, or the share's users could then not reach the directory. */
+    public void requireSettable(Permissions.Directory directory) throws HostException {
+        Share share = directory.share();
+        Path path = mount(share);
+        try {
+            for (Path name : Path.of(share.directory()).normalize()) {
+                if (!name.toString().isEmpty()
+                        && (DirectoryRights.Inode.of(path).mode() & OTHERS_ENTER) == 0) {
+                    throw new HostException("share " + share.name() + ": its users cannot enter " + path
+                            + "; choose another directory, or run: chmod o+x " + ShellWord.of(path.toString()));
+                }
+                path = path.resolve(name);
+                if (Files.isSymbolicLink(path)) {
+                    throw new HostException("share " + share.name() + ": " + path
+                            + " is a symbolic link; rights need a path without links");
+                }
+            }
+        } catch (IOException e) {
+            throw new HostException("share " + share.name() + ": cannot inspect " + path + ": " + e, e);
+        }
+    }
+
+    /** Returns a warning for each directory in which something could not be given to the share's users. */
+    public List<Reason> apply(List<Permissions.Directory> directories, Call call) throws HostException {
+        Map<String, Long> ids = ids(directories, call);
+        List<Reason> warnings = new ArrayList<>();
+        for (Permissions.Directory directory : directories) {
+            Share share = directory.share();
+            try {
+                rights(directory, ids).apply(mount(share), repeatRights(share)).ifPresent(warnings::add);
+            } catch (HostException e) {
+                warnings.add(ReasonCode.RIGHTS_NOT_APPLIED.warns(
+                        "share " + share.name() + ": " + e.getMessage(),
+                        "remove the cause, and run: " + repeatRights(share)));
+            }
+        }
+        return warnings;
+    }
+
+    /** The directories that differ from their rights, and those that need a password over SMB but not on the appliance. */
+    public List<Reason> findings(Call call) throws HostException {
+        Permissions permissions = new Permissions(group);
+        List<Permissions.Directory> directories = permissions.directories();
+        Map<String, Long> ids = ids(directories, call);
+        // A guest share or an export of the same files is reported as an exposure instead.
+        Set<String> anonymous = group.shares().stream()
+                .filter(share -> share.guest() || share.protocol() == Share.Protocol.NFS)
+                .map(Share::place)
+                .collect(Collectors.toSet());
+        List<Reason> found = new ArrayList<>();
+        try {
+            for (Permissions.Directory directory : directories) {
+                Path path = ShareDirectories.of(directory.share(), mounts);
+                if (Files.isDirectory(path)
+                        && !SmbModules.hasWindowsAcls(directory.share())
+                        && isKnown(directory, ids)
+                        && !rights(directory, ids).holds(path)) {
+                    found.add(ReasonCode.RIGHTS_NOT_APPLIED.warns(
+                            "the owner or mode of " + path + " differs from the rights of share "
+                                    + directory.share().name(),
+                            "run: " + repeatRights(directory.share())));
+                }
+            }
+            for (Share share : group.shares()) {
+                Path path = ShareDirectories.of(share, mounts);
+                if (share.placeAndParents().stream().noneMatch(anonymous::contains)
+                        && !share.isPerUser()
+                        && !SmbModules.hasWindowsAcls(share)
+                        && !Rights.isOfDomain(share.options().getOrDefault("force group", ""))
+                        && permissions.around(share).isEmpty()
+                        && Files.isDirectory(path)
+                        && ((int) Files.getAttribute(path, "unix:mode") & OTHERS_ENTER) != 0) {
+                    found.add(ReasonCode.ACCESS_OPEN.warns(
+                            "every account on the appliance can read the files of share " + share.name() + " in "
+                                    + path,
+                            "run: " + share.command("set", group.name()) + " --write '*'"));
+                }
+            }
+        } catch (IOException e) {
+            throw new HostException("cannot inspect the directories of the shares: " + e, e);
+        }
+        return found.stream().limit(SHOWN).toList();
+    }
+
+    private String repeatRights(Share share) {
+        String key = share.options().containsKey(Rights.WRITE) ? Rights.WRITE : Rights.READ;
+        return share.command("set", group.name()) + " --" + key + " "
+                + ShellWord.of(share.options().getOrDefault(key, ""));
+    }
+
+    private Path mount(Share share) {
+        return Path.of(Objects.requireNonNull(mounts.get(share.volume())));
+    }
+
+    private Map<String, Long> ids(List<Permissions.Directory> directories, Call call) throws HostException {
+        return accounts.numbers(
+                directories.stream()
+                        .flatMap(directory -> Stream.of(owner(directory), "group " + directory.group()))
+                        .collect(Collectors.toSet()),
+                call);
+    }
+
+    private static String owner(Permissions.Directory directory) {
+        return "user " + (directory.owner().isEmpty() ? "root" : directory.owner());
+    }
+
+    private static boolean isKnown(Permissions.Directory directory, Map<String, Long> ids) {
+        return ids.containsKey("group " + directory.group());
+    }
+
+    /** Root keeps the directory of a user who does not exist yet. */
+    private static DirectoryRights rights(Permissions.Directory directory, Map<String, Long> ids) throws HostException {
+        if (!isKnown(directory, ids)) {
+            throw new HostException("Unix group " + directory.group() + " does not exist");
+        }
+        return new DirectoryRights(
+                directory,
+                ids.getOrDefault(owner(directory), 0L).intValue(),
+                ids.getOrDefault("group " + directory.group(), 0L).intValue());
+    }
+}

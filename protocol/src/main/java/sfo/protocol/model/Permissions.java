@@ -1,0 +1,163 @@
+package sfo.protocol.model;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Turns the {@link Rights} of a group's shares into the servers' settings and the permissions of the directories.
+ *
+ * <p>Samba decides who can read and who can write. It then acts as a member of one Unix group, which owns every file,
+ * and which alone can enter the share's directory. A change of rights therefore changes no file, unless that group
+ * changes. Shares in or below such a directory use the same group.
+ */
+public final class Permissions {
+    /** Owns the directories whose writers include no local Unix group. Nobody is a member of it. */
+    public static final GroupUser OWN_ACCOUNT =
+            new GroupUser("sfo-shares", 69_999, "sfo-shares", Map.of("sfo-shares", 69_999L), List.of());
+
+    private static final int CLOSED = 02770;
+    private static final int OPEN = 02777;
+
+    /**
+     * Files are readable for others, because the share's directory keeps those out. A file that is not readable for
+     * others was therefore closed on purpose, and stays closed when the rights change.
+     */
+    private static final Map<String, String> FOR_COLLEAGUES = Map.of(
+            "create mask", "0775",
+            "force create mode", "0664",
+            "directory mask", "0775",
+            "force directory mode", "0775",
+            // Otherwise only the owner of a program could run it.
+            "acl allow execute always", "yes");
+
+    /** What the directory of a share with rights must look like. The owner is a user's name, or empty for root. */
+    public record Directory(Share share, String owner, String group, int mode) {
+        public boolean isClosed() {
+            return mode == CLOSED;
+        }
+
+        public boolean admitsOnlySamba() {
+            return isClosed() && owner.isEmpty() && group.equals(OWN_ACCOUNT.name());
+        }
+    }
+
+    private final GroupDefinition group;
+    private final List<String> localNetworks;
+    /** For each {@link Share#place} that has rights, the oldest share with rights. */
+    private final Map<String, Share> withRights = new HashMap<>();
+
+    private final Set<String> exported = new HashSet<>();
+    private final Set<String> aboveExports = new HashSet<>();
+
+    public Permissions(GroupDefinition group) {
+        this.group = group;
+        this.localNetworks = Audience.localNetworks(group);
+        for (Share share :
+                group.shares().stream().sorted(Comparator.comparing(Share::id)).toList()) {
+            if (share.protocol() == Share.Protocol.NFS) {
+                exported.add(share.place());
+                aboveExports.addAll(share.placeAndParents());
+            } else if (Rights.of(share).exist()) {
+                withRights.putIfAbsent(share.place(), share);
+            }
+        }
+    }
+
+    /** The Unix accounts that every member needs. */
+    public static List<GroupUser> accounts(GroupDefinition group) {
+        List<GroupUser> accounts = new ArrayList<>(group.users());
+        if (group.shares().stream().anyMatch(share -> Rights.of(share).exist())) {
+            accounts.add(OWN_ACCOUNT);
+        }
+        return List.copyOf(accounts);
+    }
+
+    /** The group's shares, with only such options as their servers know. */
+    public List<Share> served() {
+        return group.shares().stream().map(this::served).toList();
+    }
+
+    public Share served(Share defined) {
+        Share share = Audience.resolved(defined, localNetworks);
+        Optional<Directory> directory = share.protocol() == Share.Protocol.SMB ? around(share) : Optional.empty();
+        if (directory.isEmpty()) {
+            return share;
+        }
+        Map<String, String> options = new TreeMap<>(FOR_COLLEAGUES);
+        options.put("force group", directory.get().group());
+        options.putAll(share.options());
+        options.keySet().removeAll(List.of(Rights.WRITE, Rights.READ));
+        Rights rights = Rights.of(share);
+        if (!rights.exist() || rights.isUnrestricted()) {
+            return share.withOptions(options);
+        }
+        if (!rights.read().contains(Rights.ALL)) {
+            options.put(Rights.VALID_USERS, sambaList(rights.names()));
+        }
+        // In Samba, the write list overrides "read only", so a writer who is also among the readers can write.
+        if (!share.readOnly() && !rights.write().isEmpty()) {
+            options.put("write list", sambaList(rights.write()));
+        }
+        return share.asReadOnly().withOptions(options);
+    }
+
+    private static String sambaList(List<String> names) {
+        return names.stream()
+                .map(name -> name.contains(" ") ? '"' + name + '"' : name)
+                .collect(Collectors.joining(" "));
+    }
+
+    /** The directories whose permissions follow from rights. None contains another. */
+    public List<Directory> directories() {
+        return group.shares().stream()
+                .flatMap(share ->
+                        around(share).filter(directory -> directory.share().equals(share)).stream())
+                .toList();
+    }
+
+    /** The outermost directory with rights that is, or contains, the share's directory. */
+    public Optional<Directory> around(Share share) {
+        return withRights.isEmpty()
+                ? Optional.empty()
+                : share.placeAndParents().stream()
+                        .flatMap(place -> Stream.ofNullable(withRights.get(place)))
+                        .findFirst()
+                        .map(this::directory);
+    }
+
+    /**
+     * The first local group among the writers gets the directory, or else a sole writer does. They can then also use it
+     * over NFS and on the appliance.
+     */
+    private Directory directory(Share share) {
+        Rights rights = Rights.of(share);
+        List<String> writers = rights.write();
+        if (rights.isUnrestricted()) {
+            boolean allWrite = !share.readOnly()
+                    && Stream.of("read list", "invalid users").noneMatch(share.options()::containsKey);
+            writers = allWrite ? Rights.listed(share, Rights.VALID_USERS) : List.of();
+        }
+        Optional<String> firstGroup = writers.stream()
+                .filter(name -> name.matches("[@+][\\w.-]+"))
+                .map(name -> name.substring(1))
+                .findFirst();
+        Optional<String> unixGroup =
+                Optional.ofNullable(share.options().get("force group")).or(() -> firstGroup);
+        String owner = writers.size() == 1 && writers.get(0).matches("(?!S-1-)\\w[\\w.-]*") ? writers.get(0) : "";
+        // NFS clients have their own groups, so they could not enter a directory that is meant for everybody.
+        boolean open = rights.isUnrestricted()
+                && !share.options().containsKey(Rights.VALID_USERS)
+                && (aboveExports.contains(share.place())
+                        || share.placeAndParents().stream().anyMatch(exported::contains));
+        return new Directory(share, owner, unixGroup.orElse(OWN_ACCOUNT.name()), open ? OPEN : CLOSED);
+    }
+}
