@@ -64,9 +64,6 @@ public record NewAppliance(
         if (defaultEngine == Engine.DRBD) {
             lines.add("default-engine = " + defaultEngine.word());
         }
-        if (!self.witness() && self.mirrorAddress().equals(self.host())) {
-            lines.add("encrypt-drbd = true");
-        }
         new TreeMap<>(paths).forEach((key, path) -> lines.add(key + " = " + Json.text(path.toString())));
         lines.add("join { peers-file = " + PEERS
                 + joinPort.map(port -> ", authority-key = " + CA_KEY + ", port = " + port)

@@ -104,6 +104,15 @@ class SetupCommandsTest {
     }
 
     @Test
+    void drbdIsEncryptedOnAStorageNetworkToo() {
+        assertThat(run(FakeConsole.script(), "init --mirror-address " + network + 9 + options("a", 1)))
+                .as(error())
+                .isZero();
+
+        assertThat(settings("a1").encryptDrbd()).isTrue();
+    }
+
+    @Test
     void aTokenWorksOnceEvenAcrossARestartAndNoKeyLeavesItsHost() throws IOException {
         String token = init();
         assertThat(root.resolve("a1/join-tokens.json"))

@@ -23,7 +23,7 @@ import sfo.protocol.model.Engine;
  * @param joining how further appliances join
  * @param allowedUnits the systemd units that a group may start on this appliance
  * @param defaultEngine the default mirror engine for new volumes on block devices
- * @param encryptDrbd whether a new DRBD volume of this appliance must be encrypted
+ * @param encryptDrbd whether this appliance's managed DRBD volumes should be encrypted
  */
 public record Settings(
         String appliance,
@@ -90,7 +90,7 @@ public record Settings(
                 monitoring,
                 allowedUnits,
                 defaultEngine,
-                false);
+                true);
     }
 
     /** The constructor of version 0.1.0, kept for compatibility. */

@@ -161,7 +161,7 @@ public final class SettingsFile {
                                 .equals(Engine.DRBD.word())
                 ? Engine.DRBD
                 : Engine.BUILTIN;
-        boolean encryptDrbd = sfo.has("encrypt-drbd") && sfo.flag("encrypt-drbd");
+        boolean encryptDrbd = !sfo.has("encrypt-drbd") || sfo.flag("encrypt-drbd");
         Monitoring monitoring = MonitoringSections.read(sfo.section("http"), sfo.section("alerts"));
         sfo.unknownKeys();
         return new Settings(

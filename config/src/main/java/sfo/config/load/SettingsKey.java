@@ -93,8 +93,8 @@ public enum SettingsKey {
     ENCRYPT_DRBD(
             Area.REPLICATION,
             "encrypt-drbd",
-            "`false`",
-            "A new DRBD volume is [encrypted](../storage/drbd.md#encryption) if this is `true` on any member. `sfo init` and `sfo join` set it unless there is a storage network"),
+            "`true`",
+            "A new DRBD volume is [encrypted](../storage/drbd.md#encryption) unless this is `false` on every member"),
     KERNEL_NBD(
             Area.REPLICATION,
             "kernel-nbd",

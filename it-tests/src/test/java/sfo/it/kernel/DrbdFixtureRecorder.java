@@ -41,6 +41,11 @@ public final class DrbdFixtureRecorder {
             Machines.atBoot(cluster, SYSTEMCTL);
             for (Node member : cluster.members()) {
                 member.addSettings("sfo.allowed-units = [ledger]");
+                // Earlier releases either reject the setting, or encrypt only with it.
+                Tunnels.useDefault(member);
+                if (encrypted) {
+                    member.addSettings("sfo.encrypt-drbd = true");
+                }
             }
             if (encrypted) {
                 Tunnels.enable(cluster);

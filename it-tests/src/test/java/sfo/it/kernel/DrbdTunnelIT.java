@@ -76,7 +76,7 @@ class DrbdTunnelIT extends Scenario {
     private void assertExistingVolumeStaysReadable() {
         a.sfo.must(createTank("--engine drbd"));
         b.killAgent();
-        b.addSettings(Tunnels.SETTING);
+        Tunnels.useDefault(b);
         cluster.start();
         cluster.awaitReady(a);
         try (Capture control = lan().capture(PATTERN)) {
@@ -117,6 +117,38 @@ class DrbdTunnelIT extends Scenario {
 
     private boolean connects(String address) {
         return a.succeeds("socat -u /dev/null TCP4:" + address + ",connect-timeout=2");
+    }
+
+    @Test
+    void encryptsAnExistingVolumeWhileItIsServed() {
+        serve(machines().automatic().beforeStart(LeaseModules::install));
+        a.sfo.must(createTank("--engine drbd"));
+        cluster.awaitReady(a);
+        assertThat(a.sfo.check().codes()).doesNotContain("DRBD-UNENCRYPTED");
+        b.killAgent();
+        Tunnels.useDefault(b);
+        cluster.start();
+        cluster.awaitReady(a);
+        String mount = a.output("findmnt", "-no", "ID,SOURCE", TANK);
+        a.spawn("echo $$ >/run/holder; cd " + TANK + "; exec sleep infinity");
+
+        b.sh("mv /usr/bin/wg /usr/bin/wg.absent");
+        a.sfo.refused("BACKING-UNUSABLE", "cdp encrypt tank -y");
+        b.sh("mv /usr/bin/wg.absent /usr/bin/wg");
+        a.sfo.follow(a.sfo.awaitCheck(check -> check.codes().contains("DRBD-UNENCRYPTED")), "DRBD-UNENCRYPTED");
+        cluster.awaitReady(a);
+
+        assertThat(a.output("findmnt", "-no", "ID,SOURCE", TANK)).isEqualTo(mount);
+        a.sh("kill $(cat /run/holder)");
+        assertThat(b.sfo.check().codes()).doesNotContain("DRBD-UNENCRYPTED");
+        Capture clear = cluster.closeAtEnd(lan().capture(PATTERN + " or tcp port 10809"));
+        writePattern();
+        records.writeAndVerify(a);
+        a.sfo.whenReady("move demo -y");
+        records.writeAndVerify(b);
+        cluster.awaitMirrors(b, a);
+        cluster.members()
+                .forEach(member -> assertThat(clear.from(member.name())).isEmpty());
     }
 
     @Test

@@ -376,6 +376,7 @@ public final class Requests {
         ENABLE,
         DISABLE,
         RESYNC,
+        ENCRYPT,
         DESTROY
     }
 }

@@ -41,6 +41,7 @@ public record ManagedDrbd(
      *     file system
      * @param encrypts whether its settings require a new resource to be encrypted
      * @param sectorBytes the logical sector size of its backing device; 0 if the member's release does not report it
+     * @param tunnelLack what it must install before it can encrypt, and how
      */
     public record Survey(
             String address,
@@ -49,19 +50,10 @@ public record ManagedDrbd(
             List<Integer> ports,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) long fileSystemBytes,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean encrypts,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) int sectorBytes) {
-        public Survey(
-                String address,
-                long bytes,
-                List<Integer> minors,
-                List<Integer> ports,
-                long fileSystemBytes,
-                boolean encrypts) {
-            this(address, bytes, minors, ports, fileSystemBytes, encrypts, 0);
-        }
-
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) int sectorBytes,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> tunnelLack) {
         public Survey(String address, long bytes, List<Integer> minors, List<Integer> ports, long fileSystemBytes) {
-            this(address, bytes, minors, ports, fileSystemBytes, false);
+            this(address, bytes, minors, ports, fileSystemBytes, false, 0, Optional.empty());
         }
 
         public Survey(String address, long bytes, List<Integer> minors, List<Integer> ports) {

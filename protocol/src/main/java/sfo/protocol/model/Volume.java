@@ -132,6 +132,11 @@ public record Volume(
         return managedDrbd.filter(ManagedDrbd::encrypted).isPresent();
     }
 
+    /** A copy of a managed DRBD volume, with an encrypted link. */
+    public Volume withTunnel() {
+        return withManagedDrbd(managedDrbd.map(it -> new ManagedDrbd(it.id(), it.minor(), it.devices(), true)));
+    }
+
     public Volume withManagedDrbd(Optional<ManagedDrbd> resource) {
         return new Volume(name, bytes, fileSystem, mode, onLinkLoss, port, backing, resource);
     }

@@ -147,8 +147,8 @@ final class SetupCommands {
             Optional.ofNullable(data).ifPresent(path -> paths.put("data", absolute(path)));
             Optional.ofNullable(runDirectory).ifPresent(path -> paths.put("run", absolute(path)));
             Optional.ofNullable(embedded).ifPresent(path -> paths.put(NewAppliance.EMBEDDED, absolute(path)));
-            EngineRules.Choice engine = EngineRules.forAppliance(
-                    embedded == null && DrbdMirror.isAvailable(), DrbdMirror.canEncrypt(), !mirror.equals(host));
+            EngineRules.Choice engine =
+                    EngineRules.forAppliance(embedded == null && DrbdMirror.isAvailable(), DrbdMirror.canEncrypt());
             engineNote = witness ? "" : "Default engine: " + engine.describe() + ".\n";
             return new NewAppliance(
                     new Introduction(appliance, host, port, helloPort, mirror, witness),

@@ -26,6 +26,7 @@ import sfo.protocol.model.Invalid;
             CdpFound.class,
             GrowVolume.class,
             ConvertVolume.class,
+            CdpCommands.Encrypt.class,
             CdpCommands.Enable.class,
             CdpCommands.Disable.class,
             CdpCommands.Resync.class,
@@ -129,6 +130,24 @@ public final class CdpCommands extends CommandGroup {
         protected String render(Object body) {
             return MirrorTable.text(
                     (List<?>) body, verbose, session().now(), session().console.width());
+        }
+    }
+
+    @Command(
+            name = "encrypt",
+            description = {
+                "Encrypt the link of a managed DRBD volume with WireGuard. Clients are served meanwhile.",
+                "Replication pauses, and then copies only the changes. Firewalls must first allow the volume's port as UDP"
+                        + " between the members, and the interfaces sfo-wg*."
+            },
+            footer = {"", "Example: sfo cdp encrypt g1/tank"})
+    static final class Encrypt extends OnVolume {
+        @Override
+        protected Answer run() {
+            return act(
+                    Requests.VolumeVerb.ENCRYPT,
+                    "Encrypt the link of VOLUME? Its port changes from TCP to UDP, and a failover needs --accept-loss"
+                            + " until the replica has caught up.");
         }
     }
 

@@ -123,7 +123,7 @@ final class CdpCreate extends Subcommand {
                     "What mirrors the volume. Default: the setting default-engine if every --backing is a block device,"
                             + " otherwise builtin. With drbd, the agents create and configure a DRBD"
                             + " resource on each member's --backing block device, and --size defaults to the smaller device."
-                            + " The setting encrypt-drbd decides whether its link is encrypted.")
+                            + " WireGuard encrypts its link, unless every member has the setting encrypt-drbd = false.")
     @Nullable
     String engine;
 

@@ -23,7 +23,7 @@ final class ConvertVolume extends CdpCommands.OnVolume {
         CdpCommands.Found found = found();
         String group = found.group().name();
         String question = "Convert " + group + "/" + found.volume()
-                + " to DRBD, whose link is encrypted only with the setting encrypt-drbd? Clients pause"
+                + " to DRBD? Clients pause"
                 + " while the group restarts, and a failover loses writes until the replica is copied.";
         if (!dryRun && !session().confirmed(question, yes)) {
             return Session.unchanged();

@@ -18,15 +18,9 @@ public final class EngineRules {
         }
     }
 
-    /** @param separateNetwork whether the mirror address differs from the agent's */
-    public static Choice forAppliance(boolean hasDrbd, boolean hasWireGuard, boolean separateNetwork) {
+    public static Choice forAppliance(boolean hasDrbd, boolean hasWireGuard) {
         if (!hasDrbd) {
             return new Choice(Engine.BUILTIN, "the DRBD module or drbd-utils is missing, or this is a container");
-        }
-        if (separateNetwork) {
-            return new Choice(
-                    Engine.DRBD,
-                    "DRBD is installed. It has its own network, so its link is not encrypted (see the setting encrypt-drbd)");
         }
         return hasWireGuard
                 ? new Choice(Engine.DRBD, "DRBD is installed, and WireGuard encrypts its link")

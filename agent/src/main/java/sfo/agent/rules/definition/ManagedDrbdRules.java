@@ -108,6 +108,20 @@ public final class ManagedDrbdRules {
                 "choose disks of the same sector size with --backing; to list the sizes, run: lsblk -o NAME,LOG-SEC"));
     }
 
+    /** Refuses a new resource that is to be encrypted while a member cannot encrypt. */
+    public static List<Reason> withoutWireGuard(Map<String, ManagedDrbd.Survey> surveys) {
+        if (surveys.values().stream().noneMatch(ManagedDrbd.Survey::encrypts)) {
+            return List.of();
+        }
+        return surveys.entrySet().stream()
+                .flatMap(survey -> survey.getValue().tunnelLack().stream()
+                        .map(lack -> ReasonCode.BACKING_UNUSABLE.blocks(
+                                survey.getKey() + " cannot encrypt DRBD's link without " + lack,
+                                "install that, or use --engine builtin; or, only on a trusted storage network, set"
+                                        + " encrypt-drbd = false in sfo.conf on every member and restart the agents")))
+                .toList();
+    }
+
     /** The commands that shrink an unmounted file system so that DRBD's metadata fits; empty unless it is ext4. */
     public static Optional<String> shrinking(Volume.FileSystem type, String device, long deviceBytes) {
         return Optional.of("run: e2fsck -f " + device + " && resize2fs " + device + " "

@@ -13,16 +13,9 @@ import sfo.protocol.model.Volume;
 
 class EngineRulesTest {
     @ParameterizedTest
-    @CsvSource({
-        "true, false, true, DRBD",
-        "true, true, false, DRBD",
-        "true, false, false, BUILTIN",
-        "false, true, true, BUILTIN"
-    })
-    void aNewApplianceNeedsTheModuleAndWireGuardOrAStorageNetwork(
-            boolean module, boolean wireGuard, boolean network, Engine expected) {
-        assertThat(EngineRules.forAppliance(module, wireGuard, network).engine())
-                .isEqualTo(expected);
+    @CsvSource({"true, true, DRBD", "true, false, BUILTIN", "false, true, BUILTIN"})
+    void aNewApplianceNeedsTheModuleAndWireGuard(boolean module, boolean wireGuard, Engine expected) {
+        assertThat(EngineRules.forAppliance(module, wireGuard).engine()).isEqualTo(expected);
     }
 
     @ParameterizedTest

@@ -148,9 +148,28 @@ class ManagedDrbdRulesTest {
     }
 
     @Test
+    void aMemberWithoutWireGuardIsRefusedUnlessEveryMemberTurnsEncryptionOff() {
+        var plain = new ManagedDrbd.Survey("10.0.0.1", 1L << 30, List.of(), List.of());
+        var encrypting =
+                new ManagedDrbd.Survey("10.0.0.1", 1L << 30, List.of(), List.of(), 0, true, 0, Optional.empty());
+        var lacking =
+                new ManagedDrbd.Survey("10.0.0.2", 1L << 30, List.of(), List.of(), 0, false, 0, Optional.of("wg"));
+
+        assertThat(ManagedDrbdRules.withoutWireGuard(Map.of("a", plain, "b", lacking)))
+                .isEmpty();
+        assertThat(ManagedDrbdRules.withoutWireGuard(Map.of("a", encrypting, "b", lacking)))
+                .singleElement()
+                .satisfies(reason -> {
+                    assertThat(reason.text()).isEqualTo("b cannot encrypt DRBD's link without wg");
+                    assertThat(reason.mend()).contains("encrypt-drbd = false");
+                });
+    }
+
+    @Test
     void oneMemberRequiresEncryptionWhichOlderVotersCannotStore() {
         var plain = new ManagedDrbd.Survey("10.0.0.1", 1L << 30, List.of(), List.of());
-        var encrypting = new ManagedDrbd.Survey("10.0.0.2", 1L << 30, List.of(), List.of(), 0, true);
+        var encrypting =
+                new ManagedDrbd.Survey("10.0.0.2", 1L << 30, List.of(), List.of(), 0, true, 0, Optional.empty());
         Volume volume = ManagedDrbdRules.plan("g1", DRAFT, 0, "1", List.of(), List.of(plain, encrypting));
         ManagedDrbd changed = volume.managedDrbd()
                 .orElseThrow()
@@ -180,7 +199,7 @@ class ManagedDrbdRulesTest {
     @CsvSource({"512, 4096, true", "4096, 512, true", "4096, 4096, false", "4096, 0, false"})
     void knownSectorSizesMustBeEqual(int first, int second, boolean refused) {
         IntFunction<ManagedDrbd.Survey> survey =
-                sector -> new ManagedDrbd.Survey("", 1 << 30, List.of(), List.of(), 0, false, sector);
+                sector -> new ManagedDrbd.Survey("", 1 << 30, List.of(), List.of(), 0, false, sector, Optional.empty());
         assertThat(ManagedDrbdRules.mixedSectors("tank", Map.of("a", survey.apply(first), "b", survey.apply(second)))
                         .isPresent())
                 .isEqualTo(refused);

@@ -14,7 +14,11 @@ import sfo.it.cluster.Node;
  */
 public class MachineCluster extends NamespaceCluster {
     public MachineCluster(ClusterSpec spec) throws Exception {
-        this(spec, MachineNode::new);
+        this(spec, (cluster, name) -> {
+            Node member = new MachineNode(cluster, name);
+            member.addSettings(Tunnels.OFF);
+            return member;
+        });
     }
 
     /** @param newMember creates a member, given its name */

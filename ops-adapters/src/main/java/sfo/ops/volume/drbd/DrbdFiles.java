@@ -38,7 +38,7 @@ import sfo.protocol.model.Volume;
  *
  * @param addresses the mirror address of each appliance, including those that have joined since the start
  * @param resyncLimit in bytes per second; 0 for no limit
- * @param encrypts whether new resources must be encrypted
+ * @param encrypts whether resources should be encrypted
  * @param data holds the secrets
  * @param etc DRBD's configuration directory
  * @param run holds the resource files
@@ -200,6 +200,12 @@ public record DrbdFiles(
                         .map(match -> match.group(1))
                         .findFirst()
                         .or(() -> peers(volume).stream().findFirst()));
+    }
+
+    /** Whether the resource file names the tunnel's addresses; empty if there is no file. */
+    Optional<Boolean> publishesTunnel(Volume volume) throws HostException {
+        return read(resourceFile(volume))
+                .map(text -> text.contains("address " + WireGuardDevice.End.FIRST.address(volume.port()) + ":"));
     }
 
     /** Whether the host has DRBD 9, which moved the fencing option from the disk to the connection. */

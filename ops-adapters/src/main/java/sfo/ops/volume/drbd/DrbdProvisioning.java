@@ -42,10 +42,6 @@ final class DrbdProvisioning implements DrbdProvider {
         if (!DrbdMirror.lacks().isEmpty()) {
             throw new HostException("the DRBD module or drbd-utils is missing; for details, run: sfo plugin list");
         }
-        if (files.encrypts() && !DrbdMirror.canEncrypt()) {
-            throw new HostException(
-                    "the setting encrypt-drbd needs the WireGuard module and the package wireguard-tools");
-        }
         DrbdUsage usage = DrbdUsage.read(exec, "", call);
         usage.minors().addAll(DrbdUsage.activeMinors());
         usage.ports().addAll(DrbdUsage.listeningPorts());
@@ -57,7 +53,8 @@ final class DrbdProvisioning implements DrbdProvider {
                 List.copyOf(usage.ports()),
                 FileSystemExtent.of(Path.of(device)).orElse(0),
                 files.encrypts(),
-                sectorBytes(Path.of(device), call));
+                sectorBytes(Path.of(device), call),
+                DrbdTunnel.lack());
     }
 
     private int sectorBytes(Path device, Call call) throws HostException {
@@ -155,6 +152,7 @@ final class DrbdProvisioning implements DrbdProvider {
         Backing backing = backing(volume);
         requireCapacity(volume);
         if (isIntact(side, volume, call)) {
+            side.tunnel.requirePossible(volume);
             return;
         }
         requireMemory(volume);

@@ -63,6 +63,13 @@ final class DrbdTunnel {
                         "on " + self + ": " + lack.mend()));
     }
 
+    /** What this appliance must install before it can encrypt, and how. */
+    static Optional<String> lack() {
+        return WireGuardDevice.lacks().stream()
+                .map(lack -> lack.what() + " (" + lack.mend() + ")")
+                .reduce((first, second) -> first + " and " + second);
+    }
+
     /** Gives this appliance the address that the resource file names. */
     void assignAddress(Volume volume, Call call) throws HostException {
         DrbdFiles files = side.files();
@@ -146,7 +153,18 @@ final class DrbdTunnel {
     }
 
     Optional<Reason> finding(Volume volume) throws HostException {
-        return volume.hasTunnel() ? missing(volume).or(this::fault) : Optional.empty();
+        if (volume.hasTunnel()) {
+            return missing(volume).or(this::fault);
+        }
+        if (side.backing(volume).isEmpty() || !side.files().encrypts()) {
+            return Optional.empty();
+        }
+        String name = side.file.group + "/" + volume.name();
+        String self = side.files().self();
+        return Optional.of(ReasonCode.DRBD_UNENCRYPTED.warns(
+                "volume " + name + " is mirrored without encryption",
+                lack().map(lack -> self + " needs " + lack + "; then ").orElse("") + "allow UDP port " + volume.port()
+                        + " between the members, and run: sfo cdp encrypt " + name));
     }
 
     void remove(Volume volume, Call call) throws HostException {

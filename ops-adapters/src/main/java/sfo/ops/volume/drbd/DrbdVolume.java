@@ -188,8 +188,19 @@ final class DrbdVolume {
     }
 
     /** Brings the files of a managed resource up to date. */
-    void publish(Volume volume) throws HostException {
-        if (backing(volume).isPresent()) {
+    void publish(Volume given) throws HostException {
+        if (backing(given).isPresent()) {
+            Optional<Boolean> tunnelled = files().publishesTunnel(given);
+            // A stored plan or record can date from before the volume was encrypted.
+            Volume volume = tunnelled.orElse(false) ? given.withTunnel() : given;
+            if (volume.hasTunnel() && !tunnelled.orElse(true)) {
+                // End the unencrypted connection first, because DRBD 8.4 finds it by the addresses in the file.
+                Call call = Call.within(ADDRESS_TIMEOUT);
+                Optional<DrbdStatus> now = status(volume, call);
+                if (now.isPresent()) {
+                    hangUp(volume, now.get(), call);
+                }
+            }
             new DrbdFailureHandler(this, volume).publish();
             files().publish(
                             file.group,

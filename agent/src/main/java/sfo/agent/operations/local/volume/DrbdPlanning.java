@@ -24,6 +24,7 @@ import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Volume;
 import sfo.protocol.model.VolumeKind;
+import sfo.protocol.peer.MirrorMessage.PrepareReplica.Action;
 import sfo.protocol.peer.MirrorMessage.ReplicaCreated;
 
 /** Asks the members whether they can run a managed DRBD resource, and plans it. */
@@ -123,13 +124,7 @@ final class DrbdPlanning {
             Volume draft,
             Feature needed,
             Function<Map<String, ManagedDrbd.Survey>, CompletionStage<Answer>> next) {
-        return access.survey(group.members()).thenCompose(surveys -> {
-            List<Reason> older = surveys.stream()
-                    .filter(survey -> !survey.supports(needed))
-                    .map(survey -> ReasonCode.UPGRADE_NEEDED.blocks(
-                            "the agent on " + survey.appliance() + " is an older release that cannot do this with DRBD",
-                            "upgrade the agent on " + survey.appliance()))
-                    .toList();
+        return olderAgents(group, needed).thenCompose(older -> {
             return !older.isEmpty()
                     ? refused(older)
                     : replicas.surveyDrbd(group, draft).thenCompose(replies -> {
@@ -137,12 +132,38 @@ final class DrbdPlanning {
                                 .flatMap(reply -> fault(reply).stream())
                                 .toList();
                         Map<String, ManagedDrbd.Survey> byMember = byMember(replies);
-                        List<Reason> reasons = Stream.concat(
-                                        faults.stream(), ManagedDrbdRules.mixedSectors(draft.name(), byMember).stream())
+                        List<Reason> reasons = Stream.of(
+                                        faults.stream(),
+                                        ManagedDrbdRules.mixedSectors(draft.name(), byMember).stream(),
+                                        ManagedDrbdRules.withoutWireGuard(byMember).stream())
+                                .flatMap(Function.identity())
                                 .toList();
                         return reasons.isEmpty() ? next.apply(byMember) : refused(reasons);
                     });
         });
+    }
+
+    private CompletionStage<List<Reason>> olderAgents(GroupDefinition group, Feature needed) {
+        return access.survey(group.members())
+                .thenApply(surveys -> surveys.stream()
+                        .filter(survey -> !survey.supports(needed))
+                        .map(survey -> ReasonCode.UPGRADE_NEEDED.blocks(
+                                "the agent on " + survey.appliance()
+                                        + " is an older release that cannot do this with DRBD",
+                                "upgrade the agent on " + survey.appliance()))
+                        .toList());
+    }
+
+    /** Why some members cannot give an existing volume a tunnel. */
+    CompletionStage<List<Reason>> againstEncryption(GroupDefinition group, Volume volume) {
+        return olderAgents(group, Feature.DRBD_ENCRYPTION_IN_PLACE)
+                .thenCompose(older -> !older.isEmpty()
+                        ? completedFuture(older)
+                        : replicas.prepare(group.name(), group.members(), List.of(volume.withTunnel()), Action.CHECK)
+                                .thenApply(faults -> faults.stream()
+                                        .map(fault -> ReasonCode.BACKING_UNUSABLE.blocks(
+                                                fault, "fix the cause, then repeat the command"))
+                                        .toList()));
     }
 
     static Map<String, ManagedDrbd.Survey> byMember(List<ReplicaCreated> replies) {
@@ -200,13 +221,14 @@ final class DrbdPlanning {
         List<ManagedDrbd.Survey> surveys =
                 replies.stream().flatMap(reply -> reply.drbd().stream()).toList();
         if (surveys.size() < replies.size()
+                || !ManagedDrbdRules.withoutWireGuard(byMember(replies)).isEmpty()
                 || ManagedDrbdRules.mixedSectors("", byMember(replies)).isPresent()) {
             return "";
         }
         return "\nEvery member has DRBD: --engine drbd gives faster writes"
                 + (surveys.stream().anyMatch(ManagedDrbd.Survey::encrypts)
                         ? "."
-                        : ", but is not encrypted without the setting encrypt-drbd.");
+                        : ", but is not encrypted, because of the setting encrypt-drbd = false.");
     }
 
     /** The port that a firewall must allow, and whether the link is encrypted. */

@@ -25,6 +25,7 @@ import sfo.agent.operations.VolumeOperations;
 import sfo.agent.operations.local.access.Discovery;
 import sfo.agent.operations.local.access.GroupAccess;
 import sfo.agent.rules.definition.DefinitionRules;
+import sfo.agent.rules.definition.ManagedDrbdRules;
 import sfo.agent.rules.group.GroupViews;
 import sfo.agent.rules.health.HealthViews;
 import sfo.agent.rules.member.core.Answers;
@@ -334,6 +335,12 @@ public final class LocalVolumes implements VolumeOperations {
             if (volume.isEmpty()) {
                 return CompletableFuture.completedFuture(Answer.invalid(DefinitionRules.noVolume(definition, name)));
             }
+            if (verb == Requests.VolumeVerb.ENCRYPT
+                    && volume.get().managedDrbd().isEmpty()) {
+                return CompletableFuture.completedFuture(Answer.of(
+                        ExitCode.USAGE,
+                        "volume " + name + " does not use managed DRBD; expected a volume of --engine drbd"));
+            }
             if (verb != Requests.VolumeVerb.DESTROY && !volume.get().kind().hasReplica()) {
                 return CompletableFuture.completedFuture(Answer.of(
                         ExitCode.USAGE,
@@ -358,6 +365,8 @@ public final class LocalVolumes implements VolumeOperations {
                 case DISABLE -> mirrored(group, volume.get(), false);
                 case ENABLE -> mirrored(group, volume.get(), true);
                 case RESYNC -> resync(group, volume.get());
+                case ENCRYPT ->
+                    encrypt(definition, volume.get(), !s.state().unmirrored().contains(name), by);
             };
         });
     }
@@ -370,6 +379,39 @@ public final class LocalVolumes implements VolumeOperations {
                 .flatMap(health -> HealthViews.againstResync(volume.name(), health).stream());
         return Stream.concat(source, ReplicaRules.unusable(List.of(volume), reported).stream())
                 .toList();
+    }
+
+    /** @param enabled whether mirroring is enabled, and must be so again afterwards */
+    private CompletionStage<Answer> encrypt(GroupDefinition group, Volume volume, boolean enabled, Operator by) {
+        if (volume.hasTunnel()) {
+            return CompletableFuture.completedFuture(
+                    Answer.done("Volume " + volume.name() + " is already encrypted. No changes were made."));
+        }
+        return drbd.againstEncryption(group, volume)
+                .thenCompose(reasons -> !reasons.isEmpty()
+                        ? CompletableFuture.completedFuture(Answer.refused(
+                                "Volume " + volume.name() + " cannot be encrypted. No changes were made.", reasons))
+                        : access.prerequisites.guard(
+                                group,
+                                ManagedDrbdRules.converted(group, volume, volume.withTunnel()),
+                                () -> addTunnel(group.name(), volume, enabled, by)));
+    }
+
+    /** Changes the definition while the mirror is stopped, so that no unencrypted link outlasts the change. */
+    private CompletionStage<Answer> addTunnel(String group, Volume volume, boolean enabled, Operator by) {
+        Volume encrypted = volume.withTunnel();
+        String done = "Volume " + volume.name() + " now uses " + DrbdPlanning.describeLink(encrypted) + ".";
+        return mirrored(group, volume, false)
+                .thenCompose(ended -> ended.exit() != ExitCode.DONE
+                        ? CompletableFuture.completedFuture(ended)
+                        : access.change(group, now -> ManagedDrbdRules.converted(now, volume, encrypted), done, by))
+                .thenCompose(changed -> {
+                    boolean stored = changed.exit() == ExitCode.DONE;
+                    return !enabled
+                            ? CompletableFuture.completedFuture(changed)
+                            : mirrored(group, stored ? encrypted : volume, true)
+                                    .thenApply(begun -> stored && begun.exit() != ExitCode.DONE ? begun : changed);
+                });
     }
 
     /** Forces a full comparison of the replicas. The mirror is restarted even if that request fails. */
