@@ -34,6 +34,7 @@ build() {
     for source in "$sources"/*.c; do library "$(basename "$source" .c).so" "$source"; done
     for source in "$sources"/programs/*.c; do program "$(basename "$source" .c)" "$source"; done
     library ganesha-recovery.so -fvisibility=hidden "$nfs/ganesha.c" "$nfs/recovery.c" "$nfs/rpc.c"
+    library ganesha-access.so "$nfs/access.c"
     program nfsd-recovery "$nfs/nfsd.c" "$nfs/queue.c" "$nfs/recovery.c" "$nfs/rpc.c"
 }
 

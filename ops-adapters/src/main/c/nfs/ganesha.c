@@ -531,8 +531,3 @@ EXPORTED int renameat(int from_directory, const char *from, int directory, const
 EXPORTED int posix2fsal_error(int error) {
     return error == EGRACE ? ERR_FSAL_IN_GRACE : REAL(posix2fsal_error)(error);
 }
-
-/* NFS-Ganesha loads its file system module with RTLD_DEEPBIND, which would bypass this library. */
-EXPORTED void *dlopen(const char *file, int flags) {
-    return REAL(dlopen)(file, flags & ~RTLD_DEEPBIND);
-}

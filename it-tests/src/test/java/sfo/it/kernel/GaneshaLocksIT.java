@@ -64,7 +64,7 @@ class GaneshaLocksIT extends Scenario {
         cluster.failBack(b);
         verify.run();
         assertThat(HostDump.differences(standbyBefore, b.dump())).isEmpty();
-        onClient.checkAcls(a);
+        onClient.assertAclsAreEnforced(a);
 
         b.sh("kill $(cat /run/holder)");
         client.sh("flock -w 60 /run/v3/of-b true");

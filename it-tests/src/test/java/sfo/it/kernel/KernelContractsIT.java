@@ -22,6 +22,7 @@ class KernelContractsIT extends Scenario {
             : List.of(
                     "volume.drbd.DrbdPrimaryTest",
                     "share.nfs.KernelNfsServerTest",
+                    "share.nfs.KernelNfsAccessTest",
                     "share.nfs.KernelNfsImportTest",
                     "share.nfs.KernelNfsLeaseTest",
                     "iscsi.KernelIscsiServerTest",

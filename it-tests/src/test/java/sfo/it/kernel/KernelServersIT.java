@@ -53,7 +53,7 @@ class KernelServersIT extends Scenario {
         HeldLock groupLock = new HeldLock(client, ADDRESS);
         HeldLock standbyLock = new HeldLock(client, b.address());
         NfsMounts onStandby = new NfsMounts(b, "nolock");
-        assertThat(onStandby.checkAcls(a)).as("ACLs are enforced").isTrue();
+        onStandby.assertAclsAreEnforced(a);
         writers.add(cluster.startWriter("records"));
         for (int lun = 1; lun <= 4; lun++) {
             writers.add(cluster.startWriter(cluster.real().iscsiWriter("vm", lun, false)));

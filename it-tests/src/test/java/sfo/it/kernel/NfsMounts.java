@@ -2,15 +2,12 @@ package sfo.it.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import sfo.it.cluster.Cluster;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.Shell;
 
 /** The export {@code n}, which a machine has mounted at /run/v3 with NFSv3 and at /run/v4 with NFSv4.2. */
 final class NfsMounts {
-    private static final String ACL_WARNING = "NFS-ACL-IGNORED";
-
     private final Shell host;
     private int writes;
 
@@ -41,12 +38,7 @@ final class NfsMounts {
                 """)).isEqualTo("3".repeat(writes) + "4".repeat(writes));
     }
 
-    /**
-     * Returns whether the server enforces POSIX ACLs, and asserts that {@code sfo check} warns exactly when it does
-     * not.
-     */
-    boolean checkAcls(Node active) {
-        assertThat(findings(active)).doesNotContain(ACL_WARNING);
+    void assertAclsAreEnforced(Node active) {
         active.sh("cd " + Cluster.TANK + "/data\n" + """
                 echo read | tee denied >granted
                 chmod 644 denied; setfacl -m u:2001:- denied
@@ -57,18 +49,6 @@ final class NfsMounts {
                     setpriv --reuid 2001 --regid 2001 --clear-groups cat /run/$file || echo refused
                 done | xargs
                 """);
-        boolean enforced = answers.equals("refused refused read read\n");
-        assertThat(findings(active).contains(ACL_WARNING))
-                .as("the warning, after the answers %s", answers)
-                .isEqualTo(!enforced);
-        return enforced;
-    }
-
-    private static List<String> findings(Node active) {
-        return active.sfo
-                .awaitCheck(check -> check.json().findValue("passed") != null
-                        && !check.json().findValuesAsText("code").contains("CHECK-INCOMPLETE"))
-                .json()
-                .findValuesAsText("code");
+        assertThat(answers).isEqualTo("refused refused read read\n");
     }
 }

@@ -70,12 +70,12 @@ class LibrariesIT extends Scenario {
         assertThat(modified(a)).containsExactly("ganesha.nfsd", "smbd", "tgtd");
     }
 
-    /** The servers that have loaded a library from their /run. */
+    /** The servers that have loaded a library from their /run, other than the one that controls NFS access. */
     private static List<String> modified(Node node) {
         return node.sh("""
                         for server in ganesha.nfsd smbd tgtd; do
                             pid=$(pgrep -ox $server)
-                            if grep -Eq ' /run/[a-z-]+[.]so$' /proc/$pid/maps; then echo $server; fi
+                            if grep -E ' /run/[a-z-]+[.]so$' /proc/$pid/maps | grep -vq ganesha-access; then echo $server; fi
                         done
                         """).lines().toList();
     }

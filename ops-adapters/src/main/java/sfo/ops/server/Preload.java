@@ -23,6 +23,7 @@ public enum Preload {
     WHOLE_LISTINGS("whole-listings.so"),
     BATCH_WRITE_SAME("batch-write-same.so"),
     GANESHA_RECOVERY("ganesha-recovery.so"),
+    GANESHA_ACCESS("ganesha-access.so"),
     TRACE_FLUSHES("trace-flushes.so");
 
     /** A comment line for the configuration of a server that runs with {@link #SYNC_CHANGES}. */

@@ -1,13 +1,28 @@
 #!/bin/sh
 # kernel-nfs.sh start|queue|change|drain|silence|stop FOLDER [GROUP STATE]
 # The kernel's NFS server in the group host, which knows nothing of the host's own. In FOLDER: "binds" and "exports", tables of what is
-# exported, and "gone", paths that are exported no more. STATE is where nfsdcld keeps which clients may reclaim.
+# exported, "covers", directories to hide, and "gone", paths that are exported no more. STATE is where nfsdcld keeps which clients may reclaim.
 set -e
+
+# Mounts an empty file system on each directory to hide, and prints its export.
+cover() {
+    while IFS=$(printf '\t') read -r point export; do
+        # The agent may need these two later, and only what exists can be covered. A snapshot or a full volume refuses them.
+        case ${point##*/}:$(stat -f -c %T "${point%/*}") in
+        luns:* | .snapshots:btrfs) [ -e "$point" ] || mkdir -m 700 "$point" || : ;;
+        esac
+        if [ -d "$point" ] && [ ! -L "$point" ]; then
+            mountpoint -q "$point" || mount -n -t tmpfs -o ro,mode=555 cover "$point"
+            printf '%s\n' "$export"
+        fi
+    done
+}
 
 exported() {
     if [ -s "$1/gone" ]; then xargs -d '\n' umount -n -l <"$1/gone"; fi
     mount -n -a -T "$1/binds"
     cat "$1/exports" >/etc/exports
+    cover <"$1/covers" >>/etc/exports
     exportfs -r
 }
 

@@ -35,4 +35,7 @@ if [ -n "${SFO_NFS_MONITOR:-}" ]; then
 fi
 DBUS_SYSTEM_BUS_ADDRESS="unix:path=$1/dbus.sock"
 export DBUS_SYSTEM_BUS_ADDRESS
-exec /bin/sh "$1/preload.sh" ganesha.nfsd -F -f "$1/ganesha.conf" -p "$1/ganesha.pid" -L "$1/ganesha.log"
+# ganesha-access.so needs every access check to read the file's mode again. The setting is kept out of ganesha.conf,
+# so that an upgraded agent finds that file unchanged in a running server.
+printf 'EXPORT_DEFAULTS {\n    Attr_Expiration_Time = 0;\n}\n%%include "%s"\n' "$1/ganesha.conf" >"$1/main.conf"
+exec /bin/sh "$1/preload.sh" ganesha.nfsd -F -f "$1/main.conf" -p "$1/ganesha.pid" -L "$1/ganesha.log"

@@ -1,5 +1,6 @@
 package sfo.ops.share.nfs;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.nio.file.PathMatcher;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.ops.api.HostException;
@@ -27,12 +29,17 @@ import sfo.protocol.plan.Resource.NfsServer;
 
 /**
  * The exports of the kernel NFS server as text. Each line holds a mount path without its leading slash, a directory
- * and its access rules in exports(5) syntax. The text is the same on every host, except for the mount points of the volumes.
+ * and its access rules in exports(5) syntax. A line without a directory is a cover: an empty file system that is
+ * exported in place of one of the {@link HiddenDirectories}. The text is the same on every host, except for the mount points of the volumes.
  */
 public record KernelExports(List<Export> all) {
     record Export(String name, String folder, String grants) {
         private String line() {
             return name + "\t" + folder + "\t" + grants + "\n";
+        }
+
+        private boolean isCover() {
+            return folder.isEmpty();
         }
 
         /** The name, escaped as exportfs does it. */
@@ -69,6 +76,7 @@ public record KernelExports(List<Export> all) {
                 .findFirst();
         String base = root.map(export -> export.paths().get(0)).orElse("/");
         Map<String, Export> all = new TreeMap<>();
+        Set<String> shown = HiddenDirectories.shown(exports);
         for (NfsExport export : exports) {
             Share share = export.share();
             String folder = ShareDirectories.plain(
@@ -79,7 +87,13 @@ public record KernelExports(List<Export> all) {
                     .ifPresent(path -> fsids.putIfAbsent(Path.of(base, path).toString(), SECOND_FSID + share.id()));
             for (Map.Entry<String, Integer> place : fsids.entrySet()) {
                 String name = place.getKey().substring(1);
-                if (all.put(name, new Export(name, folder, grants(export, place.getValue(), addresses))) != null) {
+                String grants = grants(export, place.getValue(), addresses);
+                for (String hidden : HiddenDirectories.in(share)) {
+                    if (!shown.contains(hidden)) {
+                        all.putIfAbsent(name + "/" + hidden, cover(name + "/" + hidden, grants));
+                    }
+                }
+                if (all.put(name, new Export(name, folder, grants)) != null) {
                     throw new HostException(
                             "share " + share.name() + ": the kernel NFS server would export two shares at "
                                     + place.getKey() + "; choose another mount path");
@@ -87,6 +101,15 @@ public record KernelExports(List<Export> all) {
             }
         }
         return new KernelExports(List.copyOf(all.values()));
+    }
+
+    /** Admits every client of the export above it. The server would show the covered directory to any other. */
+    private static Export cover(String name, String grantsAbove) {
+        UUID fsid = UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
+        return new Export(
+                name,
+                "",
+                grantsAbove.replaceAll("\\(.*?\\)", "(ro,nohide,insecure,no_subtree_check,fsid=" + fsid + ")"));
     }
 
     /** @param text the result of {@link #text} */
@@ -101,16 +124,37 @@ public record KernelExports(List<Export> all) {
         return all.stream().map(Export::line).collect(Collectors.joining());
     }
 
-    /** The content of /etc/exports. */
-    String exports() {
+    private Stream<Export> shares() {
+        return all.stream().filter(export -> !export.isCover());
+    }
+
+    /** One line for each cover: its mount point, a tab and its line of /etc/exports. */
+    String covers() {
         return all.stream()
-                .map(export -> "/" + export.escaped() + " " + export.grants + "\n")
+                .filter(Export::isCover)
+                .map(cover -> at(cover) + "\t/" + cover.escaped() + " " + cover.grants + "\n")
                 .collect(Collectors.joining());
     }
 
-    /** The sorted export names, as the server reports them. */
+    /** Whether a cover of {@code before} must go although the export above it stays. That needs a restart. */
+    boolean uncovers(KernelExports before) {
+        Set<String> names =
+                all.stream().filter(Export::isCover).map(Export::name).collect(Collectors.toSet());
+        List<Export> removed = before.minus(this).toList();
+        return before.all.stream()
+                .filter(cover -> cover.isCover() && !names.contains(cover.name))
+                .anyMatch(cover -> removed.stream().noneMatch(export -> cover.name.startsWith(export.name + "/")));
+    }
+
+    /** The content of /etc/exports, without the covers. */
+    String exports() {
+        return shares().map(export -> "/" + export.escaped() + " " + export.grants + "\n")
+                .collect(Collectors.joining());
+    }
+
+    /** The sorted export names, as the server reports them, without the covers. */
     String names() {
-        return all.stream().map(Export::escaped).sorted().collect(Collectors.joining(" "));
+        return shares().map(Export::escaped).sorted().collect(Collectors.joining(" "));
     }
 
     /** An fstab with a bind mount for each export that {@code before} lacks. */
@@ -209,6 +253,11 @@ public record KernelExports(List<Export> all) {
                 options.put(key, value);
             }
         });
+        if (HiddenDirectories.isAboveSnapshots(share)
+                && NfsConf.squash(share, options.getOrDefault("Squash", "root")).equals("No_Root_Squash")) {
+            // A new snapshot has no covers, so only the modes protect the hidden directories in it.
+            options.remove("Squash");
+        }
         String access = "RW".equals(settings.get(NfsClient.ACCESS)) ? "rw" : "ro";
         List<String> words =
                 new ArrayList<>(List.of(access, "sync", "no_subtree_check", "fsid=" + fsid, "insecure", "root_squash"));

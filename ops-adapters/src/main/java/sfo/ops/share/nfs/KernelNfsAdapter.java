@@ -168,10 +168,11 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         return all;
     }
 
-    /** Reads the export names from etab, which has one line for each client of an export. */
+    /** Reads the export names from etab, which has one line for each client of an export. Skips the covers. */
     private static String exports(long mountd) throws HostException {
         return RunFiles.read(Path.of("/proc/" + mountd + "/root/var/lib/nfs/etab"))
                 .lines()
+                .filter(line -> !line.contains(",nohide,"))
                 .map(line -> line.substring(1, Math.max(1, line.indexOf('\t'))))
                 .collect(Collectors.toCollection(TreeSet::new))
                 .stream()
@@ -214,6 +215,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         Facts now = inspect(resource, call);
         boolean inPlace = now.get("running").equals("yes")
                 && Startup.of(now).equals(startup)
+                && !wanted.uncovers(KernelExports.parse(now.get("shares")))
                 && servers.hiddenFrom(server, seen).isEmpty();
         if (!inPlace) {
             stop(resource, call);
@@ -244,6 +246,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
         RunFiles.write(server.file("gone"), from.gone(to));
         RunFiles.write(server.file("binds"), to.binds(from));
         RunFiles.write(server.file("exports"), to.exports());
+        RunFiles.write(server.file("covers"), to.covers());
     }
 
     private String script(Server server) throws HostException {
@@ -254,6 +257,7 @@ public final class KernelNfsAdapter implements Adapter<NfsServer> {
             NfsServer resource, Server server, KernelExports wanted, Startup startup, List<Path> seen, Call call)
             throws HostException {
         PortMapper.require();
+        RunFiles.folder(Path.of(resource.state()), "rwx------");
         Path state = Path.of(resource.state(), "nfsdcld");
         RunFiles.folder(state, "rwx------");
         tables(server, new KernelExports(List.of()), wanted);

@@ -1,19 +1,13 @@
 package sfo.ops.share.nfs;
 
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
-import sfo.ops.exec.Architecture;
 import sfo.ops.server.GroupServers;
-import sfo.ops.server.RunFiles;
-import sfo.ops.server.ShareDirectories;
+import sfo.ops.server.Preload;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
@@ -21,43 +15,19 @@ import sfo.protocol.model.Share;
 
 /** What {@code sfo check} reports about a group's NFS exports on this appliance. */
 public final class NfsFindings {
-    private static final AclSearch SEARCH = new AclSearch(10_000, 1_000);
-    private static final Duration SEARCH_TIME = Duration.ofMillis(500);
-
-    /** Ganesha's VFS module calls this function only if it was built with ENABLE_VFS_POSIX_ACL. */
-    private static final String ACL_FUNCTION = "posix_acl_2_fsal_acl";
-
-    private final List<Path> vfsModules;
-
-    public NfsFindings() {
-        this(Architecture.libraryPaths("ganesha/libfsalvfs.so"));
-    }
-
-    /** @param vfsModules where Ganesha's VFS module may be installed */
-    NfsFindings(List<Path> vfsModules) {
-        this.vfsModules = vfsModules;
-    }
-
-    /**
-     * @param kernel whether the group uses the kernel's server
-     * @param mounts the mount points by volume name; empty on a standby
-     */
+    /** Reports what this appliance lacks for the exports that ask for NFSv3 locks. */
     public List<Reason> of(String appliance, List<Share> shares, boolean kernel, Map<String, String> mounts, Call call)
             throws HostException {
         List<Share> exports = shares.stream()
                 .filter(share -> share.protocol() == Share.Protocol.NFS)
                 .toList();
-        List<Reason> found = new ArrayList<>();
-        if (NfsLocks.enabled(exports)) {
-            StatusMonitor.lacks()
-                    .forEach(lack -> found.add(ReasonCode.ADAPTER_LACKS.blocks(
-                            "NFSv3 locks need " + lack.what() + " on " + appliance,
-                            "on " + appliance + ", run: " + lack.mend())));
-        }
-        if (!kernel && !exports.isEmpty() && !mounts.isEmpty() && !ganeshaReadsAcls()) {
-            ignoredAcl(appliance, exports, mounts, call).ifPresent(found::add);
-        }
-        return found;
+        return !NfsLocks.enabled(exports)
+                ? List.of()
+                : StatusMonitor.lacks().stream()
+                        .map(lack -> ReasonCode.ADAPTER_LACKS.blocks(
+                                "NFSv3 locks need " + lack.what() + " on " + appliance,
+                                "on " + appliance + ", run: " + lack.mend()))
+                        .toList();
     }
 
     /**
@@ -84,31 +54,20 @@ public final class NfsFindings {
         return found;
     }
 
-    private boolean ganeshaReadsAcls() throws HostException {
-        Optional<Path> module = vfsModules.stream().filter(Files::exists).findFirst();
-        return module.isPresent() && RunFiles.read(module.get()).contains(ACL_FUNCTION);
-    }
-
-    private static Optional<Reason> ignoredAcl(
-            String appliance, List<Share> exports, Map<String, String> mounts, Call call) throws HostException {
-        Map<Path, String> names = new LinkedHashMap<>();
-        for (Share export : exports) {
-            if (!export.options().getOrDefault("Disable_ACL", "").matches("(?i)true|yes|on")) {
-                names.putIfAbsent(ShareDirectories.of(export, mounts), export.name());
-            }
+    /** Reports an NFS-Ganesha that runs without the library that enforces ACLs and hides the agent's directories. */
+    public static List<Reason> ofAccess(GroupServers servers, String group) throws HostException {
+        GroupServers.Server server = servers.server(group, "nfs");
+        if (!servers.programs(server).containsKey("ganesha.nfsd")
+                || Preload.GANESHA_ACCESS.isLoadedIn(servers, server)) {
+            return List.of();
         }
-        return SEARCH.first(List.copyOf(names.keySet()), call.atMost(SEARCH_TIME))
-                .map(path -> {
-                    Path root = names.keySet().stream()
-                            .filter(path::startsWith)
-                            .findFirst()
-                            .orElseThrow();
-                    return ReasonCode.NFS_ACL_IGNORED.warns(
-                            path.toString().replaceAll("\\p{Cntrl}", "?") + " in export " + names.get(root)
-                                    + " has a POSIX ACL, which the NFS-Ganesha on " + appliance
-                                    + " cannot enforce. NFS clients get access by the mode bits alone",
-                            "use the kernel NFS server, which enforces ACLs (the --kernel nfs option of: sfo group set),"
-                                    + " or accept this with the export option Disable_ACL=true");
-                });
+        String library = "/run/" + Preload.GANESHA_ACCESS.file;
+        return List.of(ReasonCode.NFS_ACL_IGNORED.warns(
+                "The NFS server of group " + group + " runs without " + library + ". It may ignore POSIX ACLs, and an"
+                        + " export of a volume's root serves .sfo, luns and .snapshots.",
+                (Files.exists(server.file(Preload.GANESHA_ACCESS.file))
+                                ? "allow that library in the server's AppArmor or SELinux policy, and restart the server"
+                                : "an earlier release started the server. Upgrade every member, and restart the server")
+                        + " with: sfo move " + group));
     }
 }

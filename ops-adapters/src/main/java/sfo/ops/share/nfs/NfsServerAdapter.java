@@ -153,7 +153,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
     public void apply(NfsServer resource, Call call) throws HostException {
         ShareDirectories.require(resource.shares(), resource.mounts());
         NfsConf.Rendered rendered = NfsConf.rendered(resource, addresses.lookUp(resource, call));
-        RunFiles.folder(Path.of(resource.state()), "rwxr-xr-x");
+        RunFiles.folder(Path.of(resource.state()), "rwx------");
         make(resource, rendered.config(), rendered.exports(), call);
     }
 
@@ -217,6 +217,7 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
             }
             call.progress().accept("updating the NFS exports of " + server.group() + " without a restart");
             ServerResolver.install(exec, servers, server, resource.shares(), call);
+            HiddenDirectories.markShown(server, resource);
             rest = reload(server, config, unmoved.equals(loaded) ? call : reload(server, unmoved, call));
         }
         awaitExports(server, exports, rest);
@@ -291,9 +292,16 @@ public final class NfsServerAdapter implements Adapter<NfsServer> {
         argv.addAll(List.of("/bin/sh", script, server.folder().toString()));
         RunFiles.write(server.file(NfsGlobals.V4_FILE), NfsGlobals.v4(resource, lease, grace));
         boolean synced = config.contains(Preload.SYNCED);
-        List<Preload> libraries =
-                synced ? List.of(Preload.GANESHA_RECOVERY, Preload.SYNC_CHANGES) : List.of(Preload.GANESHA_RECOVERY);
-        Preload.prepare(servers, server, config.contains(Preload.UNMODIFIED) ? List.of() : libraries);
+        // Even an unmodified server gets this library, because it decides what clients may read.
+        List<Preload> libraries = new ArrayList<>(List.of(Preload.GANESHA_ACCESS));
+        if (!config.contains(Preload.UNMODIFIED)) {
+            libraries.add(Preload.GANESHA_RECOVERY);
+        }
+        if (synced) {
+            libraries.add(Preload.SYNC_CHANGES);
+        }
+        Preload.prepare(servers, server, libraries);
+        HiddenDirectories.markShown(server, resource);
         servers.start(server, PORT, argv, seen, call);
         if (!synced) {
             durable(state, call);

@@ -1,7 +1,10 @@
 package sfo.ops.share.nfs;
 
+import com.sun.jna.Function;
+import com.sun.jna.Native;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -24,6 +27,7 @@ import sfo.protocol.plan.Resource.NfsServer;
 public record NfsTrial(Exec exec) implements Trial {
     private static final int SETATTR = 2;
     private static final int LOOKUP = 3;
+    private static final int READ = 6;
     private static final int WRITE = 7;
     private static final int CREATE = 8;
     private static final int MKDIR = 9;
@@ -56,7 +60,7 @@ public record NfsTrial(Exec exec) implements Trial {
     @Override
     public String consequence() {
         return "NFS clients can wait for the full grace period after a move, and a power cut may lose acknowledged"
-                + " changes other than writes";
+                + " changes other than writes. A user whom only an ACL admits may be refused";
     }
 
     @Override
@@ -84,6 +88,7 @@ public record NfsTrial(Exec exec) implements Trial {
                 Rpc nfs = scratch.connect(address -> new Rpc(address, 2049, Scratch.MILLIS))) {
             byte[] directory = Rpc.opaque(succeeded(mount.call(100005, 3, 1, new Rpc.Xdr().text("/" + EXPORT))));
             changes(scratch, new Version3(nfs, directory), data);
+            acls(scratch, new Version3(nfs, directory), data);
         }
         for (String name : List.of("locked", "free", "read-only")) {
             Files.setAttribute(Files.createFile(data.resolve(name)), "unix:uid", USER.uid());
@@ -111,6 +116,10 @@ public record NfsTrial(Exec exec) implements Trial {
 
         Rpc.Xdr file(String name) throws IOException {
             return new Rpc.Xdr().opaque(Rpc.opaque(succeeded(rpc.call(100003, 3, LOOKUP, name(name)))));
+        }
+
+        boolean reads(String name) throws IOException {
+            return Rpc.number(rpc.call(USER, 100003, 3, READ, file(name).numbers(0, 0, 1))) == 0;
         }
 
         Scratch.Request request(int procedure, Rpc.Xdr arguments) {
@@ -161,6 +170,28 @@ public record NfsTrial(Exec exec) implements Trial {
                 nfs.request(SYMLINK, nfs.name("symbolic").numbers(NO_ATTRIBUTES).text("file")));
         // A link cannot be opened, so the library flushes a change to the root of its file system.
         scratch.expectFlush("setting a link's owner", scratch.root, nfs.set("symbolic", 0, 1, USER.uid(), 0, 0, 0, 0));
+    }
+
+    /** The mode bits alone would give the opposite answers. */
+    private static void acls(Scratch scratch, Version3 nfs, Path data) throws IOException {
+        Path file = Files.createFile(data.resolve("acl"));
+        setAcl(file, 0, 4);
+        scratch.expect("refusing a user whom an ACL denies", !nfs.reads("acl"));
+        setAcl(file, 4, 0);
+        scratch.expect("admitting a user whom an ACL allows", nfs.reads("acl"));
+    }
+
+    private static void setAcl(Path file, int ofUser, int ofOthers) throws IOException {
+        // The version, then each entry's tag, rights and ID: the owner, the user, the group, the mask and the others.
+        ByteBuffer acl = ByteBuffer.allocate(44).order(ByteOrder.LITTLE_ENDIAN).putInt(2);
+        int[][] entries = {{1, 6, -1}, {2, ofUser, USER.uid()}, {4, 0, -1}, {16, 4, -1}, {32, ofOthers, -1}};
+        for (int[] entry : entries) {
+            acl.putShort((short) entry[0]).putShort((short) entry[1]).putInt(entry[2]);
+        }
+        Object[] arguments = {file.toString(), "system.posix_acl_access", acl.array(), (long) acl.capacity(), 0};
+        if (Function.getFunction("c", "setxattr").invokeInt(arguments) != 0) {
+            throw new IOException("cannot set an ACL on " + file + ": error " + Native.getLastError());
+        }
     }
 
     private static void grace(Scratch scratch, Nfs4Session holder, Nfs4Session writer)

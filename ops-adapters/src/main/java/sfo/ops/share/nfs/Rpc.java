@@ -87,6 +87,9 @@ final class Rpc implements AutoCloseable {
         for (int local = 1023; local > 767; local--) {
             try {
                 socket.bind(new InetSocketAddress(local));
+                // A port stays busy for a minute after an orderly close. When ports get scarce, close with a reset
+                // instead, which NFS-Ganesha logs.
+                socket.setSoLinger(local < 896, 0);
                 return;
             } catch (java.net.BindException inUse) {
                 // Try the next port.
