@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import sfo.it.cluster.Node;
 import sfo.it.cluster.Scenario;
 import sfo.protocol.model.IscsiTarget;
 import sfo.testing.LongTest;
@@ -39,6 +40,22 @@ class TargetsOnHostsIT extends Scenario {
         assertThat(reports).contains("vm-1").doesNotContain(SECRET, IMPORTED_SECRET);
         assertThat(filesContaining(cluster, SECRET)).isEmpty();
         assertThat(filesContaining(cluster, IMPORTED_SECRET)).isEmpty();
+    }
+
+    @Test
+    void anUpgradedAgentClosesTheLunsAndTheImages() {
+        serve(localServers().tools("tgtd"));
+        a.sfo.must("target create demo vm --size 16M --client 10.77.0.0/24");
+        String luns = TANK + "/luns " + TANK + "/luns/vm-1 " + TANK + "/.sfo";
+        for (Node node : List.of(b, a)) {
+            String files = node.data() + "/mirror/volumes/demo/tank.img " + (node.equals(a) ? luns : "");
+            node.stopAgent();
+            node.sh("chmod go+rX " + files);
+            node.start();
+            until(
+                    node.name() + " closes " + files,
+                    () -> node.sh("find " + files + " -maxdepth 0 -perm /077").isEmpty());
+        }
     }
 
     private void importTarget() throws IOException {

@@ -7,9 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
@@ -23,6 +26,8 @@ import sfo.protocol.plan.Resource.IscsiServer;
 
 /** Allocates LUN files on mounted volumes. Creation is atomic: a file has a temporary name until it is on disk. */
 public final class AllocatedFiles implements LunFiles {
+    private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rw-------");
+
     private final Exec exec;
     private final BiFunction<String, String, Path> mountPoints;
 
@@ -48,9 +53,11 @@ public final class AllocatedFiles implements LunFiles {
                 if (bytes(file) > lun.bytes()) {
                     throw wrongSize(file, lun);
                 }
+                Files.setPosixFilePermissions(file, OWNER_ONLY);
                 return false;
             }
-            Files.createDirectories(folder);
+            Files.createDirectories(
+                    folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             Files.deleteIfExists(fresh);
             // Check first: fallocate would use up all free space before it fails, and clients' writes would fail too.
             long free = unreserved(folder, call);
@@ -58,6 +65,7 @@ public final class AllocatedFiles implements LunFiles {
                 throw new HostException("not enough space for a LUN of " + (lun.bytes() >> 20) + " MiB: volume "
                         + lun.volume() + " has " + (free >> 20) + " MiB free; free up space or specify a smaller size");
             }
+            Files.createFile(fresh, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
             if (canAllocate(folder)) {
                 exec.need(call, "fallocate", "--length", Long.toString(lun.bytes()), fresh.toString());
             } else {

@@ -10,6 +10,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.Probe;
+import sfo.ops.volume.Backing;
 import sfo.ops.volume.disk.StorageLayers;
 import sfo.ops.volume.fs.Zfs;
 import sfo.protocol.model.GroupDefinition;
@@ -20,7 +21,7 @@ import sfo.protocol.model.VolumeKind;
 
 /**
  * Reports degraded RAID and ignored flushes below a group's volumes on this appliance. Neither is a fault of the health
- * probes, so neither starts a handover.
+ * probes, so neither starts a handover. Also closes the backing files that it finds to local accounts.
  */
 final class LayerFindings {
     private static final Duration REFRESH = Duration.ofSeconds(10);
@@ -72,6 +73,7 @@ final class LayerFindings {
             } else {
                 for (Path disk : backEnds.localDisks(key.group, volume, self)) {
                     layers.visit(disk);
+                    new Backing(disk, volume).closeToOthers();
                 }
                 if (key.served && volume.hasPool()) {
                     layers.visitDatasets(volume.pool(key.group));

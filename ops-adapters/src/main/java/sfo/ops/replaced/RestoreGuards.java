@@ -34,6 +34,8 @@ import sfo.protocol.model.Lun;
 import sfo.protocol.model.Reason;
 import sfo.protocol.model.ReasonCode;
 import sfo.protocol.model.Share;
+import sfo.protocol.model.SmbModules;
+import sfo.protocol.model.Volume;
 import sfo.protocol.plan.Resource;
 import sfo.protocol.plan.Resource.ImportedPool;
 import sfo.protocol.plan.Resource.IscsiServer;
@@ -117,11 +119,13 @@ public final class RestoreGuards implements Restores, AutoCloseable {
 
     /**
      * Returns the findings in {@code offline}, plus findings about replaced LUN files and share directories. If a LUN's
-     * original file is still kept, the LUN is reported as replaced instead of offline.
+     * original file is still kept, the LUN is reported as replaced instead of offline. Also repairs the
+     * {@link VolumeModes}, which only a caller with the whole definition can decide.
      */
     public List<Reason> report(GroupDefinition group, List<Reason> offline) throws HostException {
         try {
             restartIfDue(group.name());
+            repairModes(group);
             List<Reason> found = new ArrayList<>(offline);
             for (Reason reason : replacedLuns(group.name(), group.targets(), state -> true)) {
                 found.removeIf(other -> other.resource().equals(reason.resource()));
@@ -146,6 +150,25 @@ public final class RestoreGuards implements Restores, AutoCloseable {
             // Only log the error, because the health probes report a volume that cannot be read.
             LOG.debug("Cannot look for replaced files in group {}", group.name(), e);
             return offline;
+        }
+    }
+
+    private void repairModes(GroupDefinition group) throws HostException {
+        List<Share> shares = SmbModules.withPreviousVersions(group, group.shares());
+        for (Volume volume : group.volumes()) {
+            Path root = mountPoints.apply(group.name(), volume.name());
+            if (StateDirectory.isWritable(root)) {
+                VolumeModes modes = VolumeModes.of(root, volume.name(), shares);
+                try {
+                    modes.close(group.targets().stream()
+                            .flatMap(target -> target.luns().stream())
+                            .filter(lun -> lun.volume().equals(volume.name()))
+                            .toList());
+                    modes.open();
+                } catch (IOException e) {
+                    LOG.warn("Cannot close the LUNs and snapshots in {} to local accounts: {}", root, e.toString());
+                }
+            }
         }
     }
 

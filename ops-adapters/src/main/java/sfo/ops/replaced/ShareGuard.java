@@ -6,12 +6,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import sfo.ops.api.Adapter;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.server.GroupServers;
 import sfo.ops.server.RunFiles;
 import sfo.ops.server.ShareDirectories;
+import sfo.ops.share.nfs.HiddenDirectories;
 import sfo.ops.share.smb.PersistentHandles;
 import sfo.protocol.model.Share;
 import sfo.protocol.plan.Facts;
@@ -21,6 +24,7 @@ import sfo.protocol.plan.Resource.SmbServer;
 
 /** Restarts an SMB or NFS server when its {@link OpenedPaths} require that. Adds the fact {@code replaced}. */
 final class ShareGuard<R extends Resource> extends Guard<R> {
+    private static final Logger LOG = LoggerFactory.getLogger(ShareGuard.class);
     private static final String REPLACED = "replaced";
 
     private final GroupServers servers;
@@ -58,8 +62,25 @@ final class ShareGuard<R extends Resource> extends Guard<R> {
         if (needsRestart(resource)) {
             inner.revert(resource, Facts.NOTHING, call);
         }
+        if (resource instanceof SmbServer smb) {
+            openDirectories(smb.shares(), smb.mounts());
+        } else if (resource instanceof NfsServer nfs) {
+            openDirectories(nfs.shares(), nfs.mounts());
+        }
         inner.apply(resource, call);
         record(resource);
+    }
+
+    private static void openDirectories(List<Share> shares, Map<String, String> mounts) throws HostException {
+        for (Map.Entry<String, String> mount : mounts.entrySet()) {
+            try {
+                VolumeModes.of(Path.of(mount.getValue()), mount.getKey(), shares)
+                        .open();
+            } catch (IOException e) {
+                // Only log the error, because a full or read-only volume must still be served.
+                LOG.warn("Cannot open the shared directories in {}: {}", mount.getValue(), e.toString());
+            }
+        }
     }
 
     @Override
@@ -97,6 +118,8 @@ final class ShareGuard<R extends Resource> extends Guard<R> {
             paths.add(Path.of(nfs.state(), "statd/current"));
             if (nfs.kernel()) {
                 paths.add(Path.of(nfs.state(), "nfsdcld/main.sqlite"));
+                // A directory loses its cover when it is deleted.
+                paths.addAll(HiddenDirectories.of(nfs));
             }
         }
         try {

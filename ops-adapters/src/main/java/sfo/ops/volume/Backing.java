@@ -127,12 +127,35 @@ public record Backing(Path path, Volume volume) {
             }
             Files.createDirectories(folder);
             try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+                closeToOthers(path);
                 file.setLength(Math.max(file.length(), volume.bytes()));
                 file.getFD().sync();
             }
             Durable.sync(folder);
         } catch (IOException e) {
             throw new HostException("cannot create " + path + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Closes the file and its split-brain copies, which earlier releases created readable for everyone. */
+    public void closeToOthers() throws HostException {
+        if (Files.isRegularFile(path)) {
+            try {
+                closeToOthers(path);
+                for (Path copy : SplitBrainCopy.in(path.toAbsolutePath().resolveSibling(""), volume.name())) {
+                    closeToOthers(copy);
+                }
+            } catch (IOException e) {
+                throw new HostException("cannot close " + path + " to local accounts: " + e, e);
+            }
+        }
+    }
+
+    /** Keeps local accounts from reading an image of a volume. Does nothing for a device or a missing file. */
+    static void closeToOthers(Path image) throws IOException {
+        int mode = Files.isRegularFile(image) ? (int) Files.getAttribute(image, "unix:mode") : 0;
+        if ((mode & 0077) != 0) {
+            Files.setAttribute(image, "unix:mode", mode & 0700);
         }
     }
 

@@ -187,6 +187,7 @@ public final class SplitBrainCopy {
                 backing.path().toString(),
                 unfinished().toString());
         if (output.ok()) {
+            Backing.closeToOthers(unfinished());
             finish();
         }
         return output.ok();
@@ -243,6 +244,7 @@ public final class SplitBrainCopy {
                         StandardOpenOption.CREATE,
                         StandardOpenOption.TRUNCATE_EXISTING,
                         StandardOpenOption.WRITE)) {
+            Backing.closeToOthers(unfinished());
             long size = backing.volume().bytes();
             int length;
             for (long at = nextPiece(0); at < size && !stopped; at = nextPiece(at + length)) {

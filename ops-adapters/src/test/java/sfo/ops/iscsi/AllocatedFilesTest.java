@@ -46,6 +46,17 @@ class AllocatedFilesTest extends Sandbox {
     }
 
     @Test
+    void closesNewAndImportedLunsToLocalAccounts() throws Exception {
+        mount();
+        sh("truncate -s 16M tank/imported; chmod 666 tank/imported");
+        files().make("g1", LUN, call());
+        files().make("g1", new Lun(2, "tank", "imported", 16L << 20, "5f0c3b2a19d84e78"), call());
+        files().grow("g1", new Lun(1, "tank", LUN.path(), 17L << 20, LUN.serial()), call());
+
+        assertThat(sh("cd tank; stat -c %a luns luns/vm-1 imported").lines()).containsExactly("700", "600", "600");
+    }
+
+    @Test
     void aRefusedAllocationLeavesNoFile() throws Exception {
         assertThatThrownBy(() -> files().make("g1", LUN, call()))
                 .isInstanceOf(HostException.class)

@@ -18,9 +18,8 @@ record DatasetView(Exec exec, Zfs zfs, Path root, String snapshot) {
                 .orElseThrow(() -> new HostException(root + " is not mounted"))
                 .source();
         new PoolVolume(exec, zfs, dataset, root).take(snapshot, call);
-        Path point = SnapshotMounts.point(root, snapshot);
-        new SnapshotMounts(exec, zfs).dataset(dataset, root, snapshot, point, call);
-        return point;
+        return new SnapshotMounts(exec, zfs)
+                .dataset(dataset, root, snapshot, SnapshotMounts.point(root, snapshot), call);
     }
 
     void close(Call call) throws HostException {

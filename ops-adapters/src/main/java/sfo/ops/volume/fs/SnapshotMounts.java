@@ -18,6 +18,7 @@ import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.exec.Exec;
 import sfo.ops.exec.LoopDevice;
+import sfo.ops.server.RunFiles;
 import sfo.protocol.model.Volume;
 
 /** Mounts read-only views of snapshots. */
@@ -32,6 +33,9 @@ public final class SnapshotMounts {
     private static final String CLONE = "/sfo-mount-";
 
     private static final String READ_ONLY = "ro,nosuid,nodev";
+
+    /** The suffix of the directory that closes one of the agent's own views to local accounts. */
+    private static final String PRIVATE = ".private";
 
     private final Exec exec;
     private final Zfs zfs;
@@ -57,8 +61,32 @@ public final class SnapshotMounts {
         return dataset.contains(CLONE);
     }
 
+    /**
+     * Where to mount a snapshot. Its files have the modes of that time, so the agent's own views, whose names begin with
+     * a dot, are mounted in a closed directory. Their mount point becomes a symbolic link.
+     */
+    private static Path place(Path point) throws HostException {
+        if (!String.valueOf(point.getFileName()).contains("@.")) {
+            return point;
+        }
+        Path place = privatePlace(point);
+        RunFiles.folder(Path.of(point + PRIVATE), "rwx------");
+        CreatedDirectories.make(place);
+        try {
+            Files.deleteIfExists(point);
+            Files.createSymbolicLink(point, place);
+        } catch (IOException e) {
+            throw new HostException("cannot create " + point + ": " + e, e);
+        }
+        return place;
+    }
+
+    private static Path privatePlace(Path point) {
+        return Path.of(point + PRIVATE, "view");
+    }
+
     public void bind(Path directory, Path point, Call call) throws HostException {
-        mount(directory, "bind," + READ_ONLY, point, call);
+        mount(directory, "bind," + READ_ONLY, place(point), call);
     }
 
     /**
@@ -103,13 +131,13 @@ public final class SnapshotMounts {
         String options = (type == Volume.FileSystem.XFS ? "nouuid," : "") + READ_ONLY;
         if (LoopDevices.over(Mounts.real(file)).isEmpty()) {
             try (LoopDevice writable = LoopDevice.over(file)) {
-                mount(writable.path(), options, point, call);
+                mount(writable.path(), options, place(point), call);
             } catch (IOException e) {
                 throw new HostException("cannot open " + file + ": " + e.getMessage(), e);
             }
             unmount(point, call);
         }
-        mount(file, "loop,norecovery," + options, point, call);
+        mount(file, "loop,norecovery," + options, place(point), call);
     }
 
     private void mount(Path source, String options, Path point, Call call) throws HostException {
@@ -117,8 +145,12 @@ public final class SnapshotMounts {
         exec.need(call, "mount", "-o", options, source.toString(), point.toString());
     }
 
-    /** Mounts the named snapshot of a volume's dataset, and of each child dataset that has a snapshot of that name. */
-    public void dataset(String dataset, Path volume, String name, Path point, Call call) throws HostException {
+    /**
+     * Mounts the named snapshot of a volume's dataset, and of each child dataset that has a snapshot of that name.
+     * Returns the directory that {@code view} leads to.
+     */
+    public Path dataset(String dataset, Path volume, String name, Path view, Call call) throws HostException {
+        Path point = place(view);
         String pool = dataset.split("/", 2)[0];
         String altRoot =
                 zfs.need(call, "zpool", "list", "-H", "-o", "altroot", pool).strip();
@@ -153,6 +185,7 @@ public final class SnapshotMounts {
                 }
             }
         }
+        return point;
     }
 
     /** Destroys the unmounted clones that a crash has left. They would keep their snapshots from being destroyed. */
@@ -188,13 +221,16 @@ public final class SnapshotMounts {
 
     /** Removes a view, if there is one. Fails if it is in use. */
     public void unmount(Path point, Call call) throws HostException {
-        List<Mounts.Mount> mounts = new ArrayList<>(Mounts.within(Mounts.real(point)));
+        List<Mounts.Mount> mounts =
+                new ArrayList<>(Mounts.within(Mounts.real(Files.isSymbolicLink(point) ? privatePlace(point) : point)));
         mounts.sort(Comparator.comparing(Mounts.Mount::point).reversed());
         for (Mounts.Mount mount : mounts) {
             Mounts.unmount(exec, mount.point(), call);
         }
         try {
             // Deleting the mount point also detaches the copies of the mount in other namespaces.
+            Files.deleteIfExists(privatePlace(point));
+            Files.deleteIfExists(Path.of(point + PRIVATE));
             Files.deleteIfExists(point);
         } catch (IOException e) {
             throw new HostException("cannot remove " + point + ": " + e, e);
@@ -224,6 +260,9 @@ public final class SnapshotMounts {
         for (Path point : points) {
             if (point.getNameCount() == real.getNameCount()) {
                 unmount(point, call);
+            } else if (point.toString().endsWith(PRIVATE + "/view")
+                    && point.getNameCount() == real.getNameCount() + 1) {
+                unmount(Path.of(point.toString().substring(0, point.toString().lastIndexOf(PRIVATE))), call);
             }
         }
     }

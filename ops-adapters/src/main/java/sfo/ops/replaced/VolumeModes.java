@@ -1,0 +1,106 @@
+package sfo.ops.replaced;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.IntUnaryOperator;
+import sfo.ops.api.HostException;
+import sfo.ops.server.RunFiles;
+import sfo.ops.volume.snapshot.SnapshotVolume;
+import sfo.protocol.model.Lun;
+import sfo.protocol.model.Share;
+import sfo.protocol.model.SmbModules;
+
+/**
+ * Keeps the agent's files on a volume closed to local accounts, unless a share needs them. An earlier release or a
+ * restore may have left them open. Follows no symbolic link.
+ *
+ * @param shares the shares on this volume, with their Previous Versions configured
+ */
+record VolumeModes(Path root, List<Share> shares) {
+    private static final String LUNS = "luns";
+    private static final int OWNER = 0700;
+    private static final int GROUP_AND_OTHERS = 0077;
+
+    static VolumeModes of(Path root, String volume, List<Share> shares) {
+        return new VolumeModes(
+                root,
+                shares.stream().filter(share -> share.volume().equals(volume)).toList());
+    }
+
+    /** @param luns the LUNs on this volume */
+    void close(List<Lun> luns) throws IOException {
+        close(root.resolve(".sfo"));
+        if (!sharesSnapshots()) {
+            close(root.resolve(SnapshotVolume.FOLDER));
+        }
+        if (!isShared(LUNS)) {
+            close(root.resolve(LUNS));
+        }
+        for (Lun lun : luns) {
+            if (!isShared(LUNS) || !Path.of(lun.path()).normalize().startsWith(LUNS)) {
+                LunFile file = LunFile.of(root, lun.path());
+                close(file.path());
+                close(file.restored());
+            }
+        }
+    }
+
+    /** Lets the shares' clients into the directories that {@link #close} has closed. They get no LUN file that way. */
+    void open() throws HostException, IOException {
+        if (sharesSnapshots() && isClosed(root.resolve(SnapshotVolume.FOLDER))) {
+            change(root.resolve(SnapshotVolume.FOLDER), mode -> mode | 0055);
+        }
+        if (isShared(LUNS) && isClosed(root.resolve(LUNS))) {
+            for (Path file : RunFiles.list(root.resolve(LUNS))) {
+                if (Files.isRegularFile(file)) {
+                    close(file);
+                }
+            }
+            change(root.resolve(LUNS), mode -> mode | 0055);
+        }
+    }
+
+    private boolean isShared(String directory) {
+        return shares.stream()
+                .anyMatch(share -> Path.of(share.directory()).normalize().startsWith(directory));
+    }
+
+    /** Samba lists and reads Previous Versions as the client's user. */
+    private boolean sharesSnapshots() {
+        return isShared(SnapshotVolume.FOLDER)
+                || shares.stream()
+                        .anyMatch(share -> !share.options()
+                                .getOrDefault(SmbModules.PREVIOUS_VERSIONS, "no")
+                                .equalsIgnoreCase("no"));
+    }
+
+    private static boolean isClosed(Path directory) throws IOException {
+        return Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
+                && (mode(directory) & 0777) == OWNER
+                && Files.getAttribute(directory, "unix:uid").equals(0);
+    }
+
+    /** This also empties the mask of an ACL. */
+    private static void close(Path path) throws IOException {
+        try {
+            change(path, mode -> mode & ~GROUP_AND_OTHERS);
+        } catch (NoSuchFileException absent) {
+            // There is nothing to protect.
+        }
+    }
+
+    private static void change(Path path, IntUnaryOperator change) throws IOException {
+        int mode = mode(path);
+        if (change.applyAsInt(mode) != mode && !Files.isSymbolicLink(path)) {
+            Files.setAttribute(path, "unix:mode", change.applyAsInt(mode), LinkOption.NOFOLLOW_LINKS);
+        }
+    }
+
+    private static int mode(Path path) throws IOException {
+        return (int) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS) & 07777;
+    }
+}
