@@ -40,10 +40,10 @@ final class ApplicationClients {
     ApplicationClients(Cluster cluster) {
         Node a = cluster.home();
         a.sh("cd " + Cluster.TANK + "/data; mkdir -m 777 export docs continuous");
-        a.sfo.must("share create demo export --nfs --path data/export");
+        a.sfo.must("share create demo export --nfs --path data/export --client 10.77.0.0/24");
         a.sfo.must("share create demo docs --smb --guest --path data/docs");
         createContinuousShareIfSupported(a);
-        a.sfo.must("target create demo vm --volume tank --size 192M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --volume tank --size 192M");
         busy = KernelClient.boot(cluster, 1);
         // Clients with consecutive numbers run on different processors, so the repeated boots do not compete with the
         // programs.

@@ -104,8 +104,8 @@ final class ClientStacks {
                         stack.drives().get(1).device()));
         a.sh("cd " + stack.root() + "; mkdir -m 777 smb nfs");
         a.sfo.must("share create %1$s %1$s-smb --smb --guest --volume tank --path smb".formatted(group));
-        a.sfo.must("share create %1$s %1$s-nfs --nfs --volume tank --path nfs".formatted(group));
-        a.sfo.must("target create " + group + " vm --volume tank --size " + lunMebibytes + "M");
+        a.sfo.must("share create %1$s %1$s-nfs --nfs --volume tank --path nfs --client 10.77.0.0/24".formatted(group));
+        a.sfo.must("target create " + group + " vm --client 10.77.0.0/24 --volume tank --size " + lunMebibytes + "M");
     }
 
     private List<Drive> addDrives(String name) {

@@ -79,9 +79,9 @@ final class DiskBenchmark {
         a.sfo.must("cdp create demo/tank --size 1G");
         // Writes at the socket bypass the file system, so they get a volume that nothing reads.
         a.sfo.must("cdp create demo/raw --size 1G");
-        a.sfo.must("share create demo s --smb --guest --volume tank");
-        a.sfo.must("share create demo n --nfs --volume tank");
-        a.sfo.must("target create demo vm --volume tank --size " + TRANSFER_MIB + "M");
+        a.sfo.must("share create demo s --smb --guest --volume tank --path data");
+        a.sfo.must("share create demo n --nfs --volume tank --path data --client 10.77.0.0/24");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --volume tank --size " + TRANSFER_MIB + "M");
         cluster.awaitMirrors(a, cluster.peerOf(a));
         a.sh("head -c " + TRANSFER_MIB + "M /dev/urandom >" + source());
         for (String target : List.of("--filename=" + plain(), "--filename=" + Cluster.TANK + "/bench", socket())) {

@@ -63,8 +63,8 @@ final class GroupsBenchmark {
                     + " --lease 5 --auto-failover on --gateway 10.77.0.254 -y --address 10.77.0."
                     + (100 + groups.indexOf(group)) + "/24");
             a.sfo.must("cdp create " + group + "/tank --size 96M");
-            a.sfo.must("share create " + group + " n --nfs --volume tank");
-            a.sfo.must("share create " + group + " s --smb --guest --volume tank");
+            a.sfo.must("share create " + group + " n --nfs --volume tank --path data --client 10.77.0.0/24");
+            a.sfo.must("share create " + group + " s --smb --guest --volume tank --path data");
         }
         for (String group : groups) {
             b.sfo.await(group + " is mirrored", all -> new Status(all.json(), group).replicatesAs("SECONDARY"));

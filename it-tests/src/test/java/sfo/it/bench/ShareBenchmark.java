@@ -51,7 +51,8 @@ public final class ShareBenchmark {
                 cluster, "smb.conf", shares - exports, "[s#]\npath = /old/s#\nread only = no\nguest ok = yes");
         a.sfo.must("share import demo " + nfs + " " + smb + " --root /old=tank:data -y");
         if (luns > 0) {
-            a.sfo.must("target create demo vm --volume tank" + (" --size " + LUN_MEBIBYTES + "M").repeat(luns));
+            a.sfo.must("target create demo vm --client 10.77.0.0/24 --volume tank"
+                    + (" --size " + LUN_MEBIBYTES + "M").repeat(luns));
         }
         List<RunningClient> clients =
                 List.of(startWriter(cluster, "old/s1", "first"), startWriter(cluster, "old/s" + exports, "last"));

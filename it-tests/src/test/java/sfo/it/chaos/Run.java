@@ -53,8 +53,8 @@ final class Run implements AutoCloseable {
         injector = new Injector(cluster, history);
         cluster.nodes().forEach(injector::repair);
         cluster.serve();
-        active.sfo.must("target create demo vm --volume tank --size 16M");
-        active.sfo.must("target create demo kernel --volume tank --size 16M");
+        active.sfo.must("target create demo vm --client 10.77.0.0/24 --volume tank --size 16M");
+        active.sfo.must("target create demo kernel --client 10.77.0.0/24 --volume tank --size 16M");
         if (hasWitness()) {
             active.sfo.must("group set demo --auto-failover on");
         }

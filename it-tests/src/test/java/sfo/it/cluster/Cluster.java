@@ -106,8 +106,8 @@ public abstract class Cluster implements AutoCloseable {
         home().sfo
                 .must("cdp create " + group + "/tank " + options + backings
                         + (spec.engine() == Engine.DRBD ? " --engine drbd" : ""));
-        home().sfo.must("share create " + group + " n --nfs --volume tank");
-        home().sfo.must("share create " + group + " s --smb --guest --volume tank");
+        home().sfo.must("share create " + group + " n --nfs --volume tank " + spec.shareOptions);
+        home().sfo.must("share create " + group + " s --smb --guest --volume tank " + spec.shareOptions);
     }
     /**
      * Waits until every agent reports all members as up. Asking one agent is not enough, because the others see a

@@ -29,6 +29,7 @@ public final class ClusterSpec {
     boolean selfTests;
     boolean tiebreaker;
     String groupOptions = "";
+    String shareOptions = "--path data --client 10.77.0.0/24";
     Optional<String> volumeOptions = Optional.of("--size 96M");
 
     private ClusterSpec() {}
@@ -66,6 +67,12 @@ public final class ClusterSpec {
     /** The options of {@code sfo cdp create}, including the size. */
     public ClusterSpec volume(String options) {
         volumeOptions = Optional.of(options);
+        return this;
+    }
+
+    /** Replaces the options that give both shares their directory and their clients. */
+    public ClusterSpec shares(String options) {
+        shareOptions = options;
         return this;
     }
 

@@ -40,7 +40,9 @@ abstract class ContainerScenario extends Scenario {
     /** Runs the manual page's commands until appliance a serves its share, and starts the writer. */
     final void createShare() {
         page.runThrough("sfo share create", cluster, client());
-        writer = KernelClient.boot(cluster, 1).mount(Protocol.SMB, "docs").start(Program.CREATE);
+        writer = KernelClient.boot(cluster, 1)
+                .mount(Protocol.SMB, "docs", ManualPage.LOGIN)
+                .start(Program.CREATE);
         awaitWriteOn(a);
     }
 

@@ -51,8 +51,8 @@ class ManualPagesIT extends ContainerScenario {
         chat = new ChatService(cluster);
         reader = KernelClient.boot(cluster, 2);
         createShare();
-        RemoteDashboard dashboard = new RemoteDashboard(cluster, run("sfo dashboard set"));
         mountShare();
+        RemoteDashboard dashboard = new RemoteDashboard(cluster, run("sfo dashboard set"));
         cluster.members().forEach(member -> dashboard.await(member.address(), "metrics", "\nsfo_"));
         run("sfo check");
         assertThat(page.steps()).as("steps that did not run").isEmpty();

@@ -144,20 +144,22 @@ class RecommendedSetupIT extends Scenario {
     }
 
     private void addExportAndTarget() {
-        a.sfo.must("share create g1 export --nfs --volume tank");
+        a.sfo.must("share create g1 export --nfs --volume tank --client 10.77.0.0/24");
         a.sfo.must("target create g1 vm --volume tank --size 32M --client 10.77.0.0/24");
     }
 
     private RemoteDashboard followPage(ManualPage page, ChatService chat, KernelClient client) {
-        RemoteDashboard dashboard = new RemoteDashboard(cluster, page.runThrough("sfo dashboard set", cluster, client));
         page.runThrough("mount -t", cluster, client);
         client.sh("grep ' /mnt cifs ' /proc/mounts; echo hello >/mnt/hello; umount /mnt");
+        RemoteDashboard dashboard = new RemoteDashboard(cluster, page.runThrough("sfo dashboard set", cluster, client));
         cluster.awaitReady(a);
         page.runThrough("sfo check", cluster, client);
         assertThat(page.steps()).as("steps that did not run").isEmpty();
 
         a.sfo.must("auto run g1 daily");
-        assertThat(StockClients.of(cluster).smb("docs", "allinfo hello").out())
+        assertThat(StockClients.of(cluster)
+                        .smb("docs", "allinfo hello", "-Uann%" + ManualPage.PASSWORD)
+                        .out())
                 .as("Previous Versions")
                 .contains("@GMT-");
         String snapshot = b.sfo.must("snapshot list g1").json().at("/0/name").asText();
@@ -180,7 +182,7 @@ class RecommendedSetupIT extends Scenario {
         writers.add(busy.mount(Protocol.NFS4, "export").start(Program.CREATE));
         // A drain closes an SMB connection that has been quiet for 0.2 s, and fails a request that crosses the close.
         // The default pause would end at about that moment.
-        writers.add(busy.mount(Protocol.SMB, "docs", "guest").start(Program.CREATE, Duration.ofMillis(100)));
+        writers.add(busy.mount(Protocol.SMB, "docs", ManualPage.LOGIN).start(Program.CREATE, Duration.ofMillis(100)));
     }
 
     private void cutPowerOfHome(ChatService chat) {

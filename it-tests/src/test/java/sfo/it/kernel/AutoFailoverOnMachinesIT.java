@@ -40,7 +40,7 @@ class AutoFailoverOnMachinesIT extends Scenario {
         cluster.serve();
         a.sfo.must("cdp create demo/tank --size 60M --engine " + engine.word()
                 + Machines.backings(cluster, a.disk().device()));
-        a.sfo.must("share create demo n --nfs --volume tank");
+        a.sfo.must("share create demo n --nfs --volume tank --path data --client 10.77.0.0/24");
         a.sfo.must("group set demo --auto-failover on");
         long errorFreeSince = System.nanoTime();
         RunningClient writer = KernelClient.boot(cluster, 1)

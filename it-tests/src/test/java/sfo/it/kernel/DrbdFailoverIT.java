@@ -19,7 +19,7 @@ class DrbdFailoverIT extends Scenario {
     void keepsWritesAndLocks() {
         serve(ManualDrbd.onDisks(Machines.ZFS.isPresent() ? 320 : 64));
         a.sfo.must("cdp create demo/tank --drbd r0 --size " + (Machines.ZFS.isPresent() ? "200M --fs zfs" : "60M"));
-        a.sfo.must("share create demo n --nfs --volume tank");
+        a.sfo.must("share create demo n --nfs --volume tank --path data --client 10.77.0.0/24");
         KernelClient client = KernelClient.boot(cluster, 1);
         RunningClient writer = cluster.startWriter("records");
         cluster.awaitReady(a);

@@ -42,7 +42,7 @@ class GaneshaLocksIT extends Scenario {
     void version3LocksSurvive() {
         serve(ManualDrbd.onDisks(64).tools("setfacl"));
         a.sfo.must("cdp create demo/tank --drbd r0 --size 60M");
-        a.sfo.must("share create demo n --nfs --volume tank --client 10.77.0.0/24");
+        a.sfo.must("share create demo n --nfs --volume tank --path data --client 10.77.0.0/24");
         KernelClient client = KernelClient.boot(cluster, 1);
         b.sh("{ rpcbind; rpc.statd; } >/dev/null 2>&1");
         NfsMounts onClient = new NfsMounts(client, "lock");

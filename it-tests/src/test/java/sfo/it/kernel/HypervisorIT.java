@@ -35,7 +35,7 @@ class HypervisorIT extends Scenario {
                 .tools(VirtualMachine.QEMU, "multipathd", "as")
                 .group("--fo1-nic a=eth1 --fo1-nic b=eth1 --fo1-address " + SECOND_ADDRESS + "/24"));
         a.sfo.must(SHARE);
-        a.sfo.must("target create demo vm --volume tank --size 16M");
+        a.sfo.must("target create demo vm --volume tank --size 16M --client 10.77.0.0/24 --client 10.78.0.0/24");
         KernelClient node = KernelClient.boot(cluster, 1);
         String image = node.mount(Protocol.NFS4, "pve", "hard").path() + "/vm.raw";
         node.sh("truncate -s 16M " + image);

@@ -27,7 +27,7 @@ class Ipv6IT extends Scenario {
     }
 
     private void run(ClusterSpec spec) {
-        create(spec);
+        create(spec.shares("--path data --client fd77::/64"));
         lan().sh("ip addr add fd77::254/64 dev br0 nodad; ip addr add fd78::254/64 dev br1 nodad");
         client().sh("ip -4 addr flush dev eth0; ip addr add fd77::50/64 dev eth0 nodad");
         for (Node member : cluster.members()) {
@@ -38,7 +38,7 @@ class Ipv6IT extends Scenario {
         a.sfo.must("group create demo --member a --member b --nic a=eth0 --nic b=eth0 --home a -y --address " + SERVER
                 + "/64 --gateway fd77::254");
         cluster.createVolumeAndShares("--size 96M");
-        a.sfo.must("target create demo vm --volume tank --size 16M");
+        a.sfo.must("target create demo vm --volume tank --size 16M --client fd77::/64");
         cluster.awaitReady(a);
         a.sfo.must("backup now");
         write(1);

@@ -33,8 +33,8 @@ class KernelGrowthIT extends Scenario {
         a.sfo.must("group set demo --kernel iscsi");
         a.sfo.must("cdp create demo/tank --size 64M");
         a.sfo.must("cdp create demo/db --size 60M --drbd r0");
-        a.sfo.must("share create demo n --nfs --volume tank");
-        a.sfo.must("target create demo vm --volume db --size 16M");
+        a.sfo.must("share create demo n --nfs --volume tank --path data --client 10.77.0.0/24");
+        a.sfo.must("target create demo vm --everyone --volume db --size 16M");
         cluster.awaitReady(a);
         assertThat(Machines.mountedDevice(a, TANK)).startsWith("/dev/nbd");
         List<RunningClient> writers = List.of(

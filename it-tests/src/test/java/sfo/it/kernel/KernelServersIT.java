@@ -92,15 +92,15 @@ class KernelServersIT extends Scenario {
         a.sfo.must("group set demo --kernel nfs");
         a.sfo.must("group set demo --kernel iscsi");
         a.sfo.must("cdp create demo/tank --size 300M --fs btrfs --drbd r0");
-        a.sfo.must("share create demo n --nfs --volume tank --client 10.77.0.0/24");
+        a.sfo.must("share create demo n --nfs --volume tank --path data --client 10.77.0.0/24");
         a.sh("cd " + TANK + "/data\n" + EACH_SHARE + """
                     mkdir -m 777 s$i
                     echo "/old/s$i *(rw)" >>/run/exports
                     printf '[s%s]\\npath = /old/s%s\\nread only = no\\nguest ok = yes\\n' $i $i >>/run/smb.conf
                 done
                 """);
-        a.sfo.must("share import demo /run/exports /run/smb.conf --root /old=tank:data -y");
-        a.sfo.must("target create demo vm --volume tank" + " --size 16M".repeat(4));
+        a.sfo.must("share import demo /run/exports /run/smb.conf --root /old=tank:data -y --accept-exposure");
+        a.sfo.must("target create demo vm --everyone --volume tank" + " --size 16M".repeat(4));
         for (Node member : cluster.members()) {
             // Put the destinations on the data disk, because /run cannot store the attributes that Samba gives files.
             String link = "cd " + member.data() + "; mkdir -p copies archive; ln -s $PWD/copies $PWD/archive /run";

@@ -37,7 +37,7 @@ class ManagedDrbdIT extends Scenario {
         assertThat(a.sfo.text(create + " --size 40M --wipe --dry-run")).contains("--engine drbd");
         assertThat(a.sfo.text(create + " --engine drbd --wipe --dry-run")).contains("63 MiB");
         assertThat(a.sfo.text(create + " --engine drbd --size 40M --wipe")).contains("10810");
-        a.sfo.must("share create demo n --nfs --volume tank");
+        a.sfo.must("share create demo n --nfs --volume tank --path data --client 10.77.0.0/24");
         cluster.awaitReady(a);
         RunningClient writer = cluster.startWriter("records");
         a.sfo.must("cdp grow tank --size 60M -y");

@@ -30,7 +30,7 @@ class MixedEnginesIT extends Scenario {
         a.sfo.must("cdp create demo/tank --size 60M --engine drbd"
                 + Machines.backings(cluster, a.disk().device()));
         a.sfo.must("cdp create demo/vault --size 32M --engine builtin" + Machines.backings(cluster, second.device()));
-        a.sfo.must("share create demo n --nfs --volume vault");
+        a.sfo.must("share create demo n --nfs --volume vault --client 10.77.0.0/24");
         a.sfo.must("group set demo --auto-failover on");
         assertThat(Machines.mountedDevice(a, "/srv/sfo/demo/vault")).startsWith("/dev/nbd");
         RunningClient writer = KernelClient.boot(cluster, 1)

@@ -37,7 +37,7 @@ class NfsGraceIT extends Scenario {
                         ManualDrbd.create(machines, machines.home().disk().device())));
         a.sfo.must("group set demo --kernel nfs");
         a.sfo.must("cdp create demo/tank --drbd r0 --size 60M");
-        a.sfo.must("share create demo n --nfs --volume tank");
+        a.sfo.must("share create demo n --nfs --volume tank --path data --client 10.77.0.0/24");
         waitsOnlyForLockHolders(Program.CREATE, Program.SQLITE);
     }
 
@@ -54,8 +54,8 @@ class NfsGraceIT extends Scenario {
         other.mount(Protocol.NFS4, "n");
 
         withoutErrors("changes of exports", () -> {
-            a.sfo.must("share set demo n --client 10.77.0.0/24");
-            a.sfo.must("share create demo m --nfs --volume tank --path m --create-directories");
+            a.sfo.must("share set demo n --client 10.77.0.0/25");
+            a.sfo.must("share create demo m --nfs --volume tank --client 10.77.0.0/24");
             a.sfo.must("share set demo m --read-only");
         });
         withoutErrors("another export's new path and removal", () -> {

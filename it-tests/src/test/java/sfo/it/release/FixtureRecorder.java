@@ -90,7 +90,7 @@ public final class FixtureRecorder {
         try (EmbeddedCluster cluster = embeddedSpec().serve().embedded()) {
             Node a = cluster.node("a");
             Node b = cluster.node("b");
-            a.sfo.must("target create web disk --volume tank --size 16M");
+            a.sfo.must("target create web disk --client 10.77.0.0/24 --volume tank --size 16M");
             a.sfo.must("auto create web scrub --scrub --volume tank --at @monthly");
             a.sfo.must("auto disable scrub");
             if (isAfter(Released.V0_1_0_SNAPSHOT)) {
@@ -155,7 +155,7 @@ public final class FixtureRecorder {
 
     private static void editUntilCompacted(Cluster cluster) {
         for (int edit = 0; edit < 55; edit++) {
-            cluster.home().sfo.must("share create web passing --nfs --volume tank");
+            cluster.home().sfo.must("share create web passing --nfs --volume tank --path data --client 10.77.0.0/24");
             cluster.home().sfo.must("share destroy web passing -y");
         }
         cluster.nodes().forEach(node -> node.output("grep", "-rqi", "compacted", node.data() + "/journal"));

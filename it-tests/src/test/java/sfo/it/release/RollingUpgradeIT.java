@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import sfo.it.cluster.ClusterSpec;
 import sfo.it.cluster.Node;
 import sfo.it.cluster.RunningClient;
 import sfo.it.cluster.Scenario;
@@ -39,7 +40,9 @@ class RollingUpgradeIT extends Scenario {
     }
 
     private void upgradeInOrder(Released released, String firstName) throws Exception {
-        create(localServers().tools("git", "mkfs.xfs", "mkfs.btrfs"));
+        ClusterSpec spec = localServers().tools("git", "mkfs.xfs", "mkfs.btrfs");
+        // These releases stored neither a directory nor clients by default.
+        create(released.compareTo(Released.V0_4_0) <= 0 ? spec.shares("") : spec);
         Node first = cluster.node(firstName);
         Node second = cluster.peerOf(first);
         Release release = Release.build(released);

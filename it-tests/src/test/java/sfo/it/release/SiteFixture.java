@@ -61,8 +61,8 @@ final class SiteFixture {
         a.sh("mkdir %s/tank %<s/docs; umask 077; echo %s >/run/password".formatted(VAULT, PASSWORD));
         a.sfo.must("cdp create demo/docs --size 256M --fs btrfs");
         a.sfo.must("user add demo alice --password /run/password");
-        a.sfo.must("share create demo docs --smb --volume docs --durability strict");
-        a.sfo.must("target create demo vm --size 16M --volume tank");
+        a.sfo.must("share create demo docs --smb --volume docs --path data --durability strict");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --size 16M --volume tank");
         a.sfo.must("group set demo --durability client -y");
         String sync = "auto create demo %s --volume %<s --sync --secrets --at @monthly --to %s/%1$s";
         a.sfo.must(sync.formatted("tank", VAULT) + " --delete --keep-deleted 7");

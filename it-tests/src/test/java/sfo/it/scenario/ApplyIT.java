@@ -22,11 +22,11 @@ class ApplyIT extends Scenario {
             interfaces = [ { addresses = [ "10.77.0.100/24" ], gateways = [ "10.77.0.254" ], nics { a = eth0, b = eth0 } } ]
             volumes = [ { name = tank, size = 128M } ]
             shares = [
-              { name = n, protocol = nfs }
+              { name = n, protocol = nfs, clients = [ "10.77.0.0/24" ] }
               { name = s, protocol = smb, guest = true }
               { name = docs, protocol = smb, path = "team/docs" }
             ]
-            targets = [ { name = vm, luns = [ { size = 16M }, { size = 16M } ] } ]
+            targets = [ { name = vm, everyone = true, luns = [ { size = 16M }, { size = 16M } ] } ]
             auto-services = [ { name = weekly, kind = scrub, at = "0 4 * * 0" } ]
             """;
     private static final String SECOND = FIRST.replace("  { name = docs, protocol = smb, path = \"team/docs\" }\n", "")
@@ -35,7 +35,7 @@ class ApplyIT extends Scenario {
                             "\"10.77.0.100/24\" ]",
                             "\"10.77.0.100/24\", \"10.77.0.101/24\" ], mac = \"02:00:00:00:00:07\"")
                     .replace(
-                            "luns = [ { size = 16M }, { size = 16M } ]",
+                            "everyone = true, luns = [ { size = 16M }, { size = 16M } ]",
                             "clients = [ \"10.77.0.5\" ], luns = [ { size = 16M } ]")
                     .replace("0 4 * * 0\"", "0 5 * * 0\", disabled = true")
             + "nfs-lease = 30, durability = relaxed\n";

@@ -17,7 +17,7 @@ import sfo.testing.LongTest;
 class BrokenResourcesIT extends Scenario {
     @Test
     void brokenResourcesStayOfflineUntilRepaired() {
-        serve(realServers());
+        serve(realServers().beforeStart(HostFiles::separateEtc));
         writeLetter(a, "data");
         missingDefaultDirectoryIsNotReplacedByAnEmptyOne();
         undoDryRunNamesABusyMount();
@@ -47,10 +47,10 @@ class BrokenResourcesIT extends Scenario {
     private void intactSharesAndLunsAreServed() {
         StockClients clients = StockClients.of(cluster);
         writeLetter(a, "data/d1");
-        a.sfo.expect(4, "share create demo typo --smb --path data/d2");
+        a.sfo.expect(4, "share create demo typo --smb --guest --path data/d2");
         a.sfo.must("share create demo inner --smb --guest --path data/d1");
-        a.sfo.must("share create demo inner --nfs --path data/d1");
-        a.sfo.must("target create demo vm --size 16M --size 16M");
+        a.sfo.must("share create demo inner --nfs --path data/d1 --client 10.77.0.0/24");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --size 16M --size 16M");
         a.sh("cd " + TANK + "; mv data/d1 data/moved; truncate -s 8M luns/vm-1; sync -f .");
         a.sfo.awaitState("DEGRADED");
         b.sfo.awaitCheck(check -> check.codes().contains("RESOURCE-OFFLINE"));

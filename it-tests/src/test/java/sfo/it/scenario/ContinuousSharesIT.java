@@ -35,7 +35,7 @@ class ContinuousSharesIT extends Scenario {
 
     private void survivesAMoveAnUndoAndAPowerCut(ClusterSpec spec) {
         assumeThat(PersistentHandles.lacks()).isEmpty();
-        serve(spec);
+        serve(spec.beforeStart(HostFiles::separateEtc));
         a.sfo.expect(2, "share set demo s --continuous");
         a.sfo.must("share create demo vm --smb --guest --continuous --path vm --create-directories");
         KernelClient client = KernelClient.boot(cluster, 1);

@@ -61,7 +61,7 @@ class CrashIT {
         Operator standby = cluster.node("b").sfo;
         Predicate<List<JsonNode>> complete = plan -> plan.toString().contains("services.auto");
         if (!complete.test(standby.plan())) {
-            cluster.home().sfo.must("target create demo disk --volume tank --size 16M");
+            cluster.home().sfo.must("target create demo disk --client 10.77.0.0/24 --volume tank --size 16M");
             cluster.home().sfo.must("auto create demo monthly --scrub --volume tank --at @monthly");
         }
         return Wait.until("b knows all resources", standby::plan, complete);

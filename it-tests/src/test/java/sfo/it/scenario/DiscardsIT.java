@@ -30,11 +30,13 @@ class DiscardsIT extends Scenario {
         cluster.serve();
         rangeThatTheKernelZeroesReadsAsZerosOnBothReplicas();
 
-        a.sfo.must("target create demo vm --size 32M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --size 32M");
         String inquiry = "iscsi-inq -e 1 -c 131 " + StockClients.of(cluster).lunUrl("vm", 1);
         String identifiers = client().sh(inquiry);
         freesSpace(a, List.of(a, b));
-        assertThat(a.sfo.expect(4, "target create demo big --size 560M").text()).contains("not enough space");
+        assertThat(a.sfo.expect(4, "target create demo big --client 10.77.0.0/24 --size 560M")
+                        .text())
+                .contains("not enough space");
 
         cluster.awaitReady(a);
         cluster.failOverTo(b);

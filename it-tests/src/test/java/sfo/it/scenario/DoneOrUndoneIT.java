@@ -58,7 +58,7 @@ class DoneOrUndoneIT extends Scenario {
     void serveEveryKindOfResource() {
         serve(realServers().stepFaults().tools("tcpdump").group("--lease 5"));
         cluster.expectRollbacks();
-        a.sfo.must("target create demo disk --size 16M");
+        a.sfo.must("target create demo disk --client 10.77.0.0/24 --size 16M");
         a.sfo.must("auto create demo monthly --scrub --volume tank --at @monthly");
         until("b knows all resources", () -> stepKinds().contains(OPTIONAL));
     }

@@ -67,9 +67,9 @@ class EverydayChangesIT extends Scenario {
         for (int i = 1; i <= 2; i++) {
             writeLetter(a, "shared/d" + i);
             a.sfo.must("share create demo d%d --smb --guest --path shared/d%1$d".formatted(i));
-            a.sfo.must("share create demo d%d --nfs --path shared/d%1$d".formatted(i));
+            a.sfo.must("share create demo d%d --nfs --path shared/d%1$d --client 10.77.0.0/24".formatted(i));
         }
-        a.sfo.must("target create demo vm --size 16M --size 16M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --size 16M --size 16M");
         for (int round = 0; round < ROUNDS; round++) {
             changeContent(a);
             changeNic(b, "check demo");

@@ -32,12 +32,15 @@ class EverythingIT extends Scenario {
 
     @Test
     void clientsOfAllProtocolsSeeTheSameDataAfterAFailoverAndAnUndo() throws Exception {
-        serve(localServers().tools("zfs-fuse", "zpool", "zfs", "mkfs.btrfs", "tgtd", "rsync"));
+        serve(localServers()
+                .shares("--path data --everyone")
+                .tools("zfs-fuse", "zpool", "zfs", "mkfs.btrfs", "tgtd", "rsync"));
         cluster.nodes().forEach(HostStorage::startZfs);
         a.sfo.must("cdp create demo/pool --size 128M --fs zfs");
         a.sfo.must("cdp create demo/snaps --size 160M --fs btrfs");
         a.sfo.must("cdp create demo/disks --size 128M");
-        a.sfo.must("target create demo vm --volume disks --size 16M --size 16M --size 16M --size 16M");
+        a.sfo.must(
+                "target create demo vm --client 10.77.0.0/24 --volume disks --size 16M --size 16M --size 16M --size 16M");
         importShares();
         createServices();
         cluster.awaitReady(a);
@@ -58,7 +61,7 @@ class EverythingIT extends Scenario {
         assertLettersAreFrom(a);
         writeLetters(b);
         StockClients clients = StockClients.of(cluster);
-        b.sfo.must("share create demo late --smb --guest --volume snaps");
+        b.sfo.must("share create demo late --smb --guest --volume snaps --path data --everyone");
         writeLetter(b, SERVED + "snaps/data");
         b.sh("chmod 777 " + SERVED + "pool/data/s1");
         assertThat(clients.smbError("s1", "mkdir before")).isEmpty();

@@ -49,7 +49,7 @@ class ExistingDataIT extends Scenario {
         assertThat(a.output("cksum", disk, used)).isEqualTo(untouched);
 
         a.sfo.must(create + " --wipe --backing b=" + used);
-        a.sfo.must("share create demo o --nfs --volume old --path .");
+        a.sfo.must("share create demo o --nfs --volume old --path . --client 10.77.0.0/24");
         a.sfo.must("share create demo p --smb --guest --volume old --path .");
         StockClients clients = StockClients.of(cluster);
         assertThat(clients.nfsRead("o", "letter")).isEqualTo(LETTER);

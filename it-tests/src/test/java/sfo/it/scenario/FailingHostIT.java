@@ -65,7 +65,7 @@ class FailingHostIT extends Scenario {
     @Test
     void replacesEveryKindOfHungServer() {
         serve(localServers().tools("tgtd"));
-        a.sfo.must("target create demo t --volume tank --size 16M");
+        a.sfo.must("target create demo t --client 10.77.0.0/24 --volume tank --size 16M");
         Health.awaitHealthy(a);
         String hung = a.sh("for name in smbd ganesha.nfsd tgtd; do pgrep -ox $name; done")
                 .strip()

@@ -97,7 +97,7 @@ class FailingStorageIT extends Scenario {
     @Test
     void kernelClientsGetNoErrorFromADeadDisk() {
         serve(localServers().disks(128).automatic());
-        a.sfo.must("target create demo vm --volume tank --size 32M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --volume tank --size 32M");
         KernelClient client = KernelClient.boot(cluster, 1);
         List<RunningClient> programs = List.of(
                 client.mount(Protocol.NFS4, "n").start(Program.CREATE),

@@ -30,7 +30,7 @@ class FenceIT extends Scenario {
 
         // Add a shared disk, on which only fencing can stop the writes of appliance a.
         a.sfo.must("cdp create demo/disk --size 64M --shared " + HostStorage.sharedDisk(cluster));
-        a.sfo.must("share create demo d --nfs --volume disk");
+        a.sfo.must("share create demo d --nfs --volume disk --client 10.77.0.0/24");
         RunningClient writer = cluster.startWriter(cluster.nfsWriter("d", "records"));
         writer.awaitWrites(20);
         Controller controller = new Controller(a, b, cluster.folder().resolve("controller"));

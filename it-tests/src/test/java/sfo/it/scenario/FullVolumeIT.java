@@ -29,7 +29,7 @@ class FullVolumeIT extends Scenario {
     @ValueSource(strings = {"--size 64M", "--size 300M --fs xfs", "--size 128M --fs btrfs"})
     void failsOverAndBackAndAcceptsWritesOnceThereIsRoom(String volume) {
         serve(realServers().volume(volume));
-        a.sfo.must("target create demo vm --size 16M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --size 16M");
         writeLetter(a, "data");
         a.sh(FILL);
         cluster.awaitReady(a);

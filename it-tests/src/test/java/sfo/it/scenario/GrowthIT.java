@@ -38,7 +38,7 @@ class GrowthIT extends Scenario {
         b.sh("dd if=/dev/urandom of=" + second + " bs=1M seek=500 count=1 conv=fsync");
         String backings = " --backing a=" + first + " --backing b=" + second;
         a.sfo.must("cdp create demo/pool --size 256M --fs btrfs --on-link-loss block" + backings);
-        a.sfo.must("target create demo vm --volume tank --size 16M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --volume tank --size 16M");
         cluster.awaitMirrors(a, b);
         RunningClient nfs = cluster.startWriter("records");
         RunningClient iscsi = cluster.startWriter(cluster.real().iscsiWriter("vm", 1, false));

@@ -23,7 +23,7 @@ class InterfaceChangeOnHostsIT extends Scenario {
 
     @Test
     void clientsFollowAChangeAFailoverAndAnUndo() {
-        serve(localServers());
+        serve(localServers().shares("--path data --client 10.77.0.0/24 --client fd77::/64"));
         writeLetter(a, "data");
         client().sh("ip addr add fd77::50/64 dev eth0 nodad");
         Reply taken = a.sfo.expect(3, "group set demo --address 10.77.0.50/24 --dry-run");

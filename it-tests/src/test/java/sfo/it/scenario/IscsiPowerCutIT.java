@@ -24,7 +24,7 @@ class IscsiPowerCutIT extends Scenario {
         serve(localServers().tools("tgtd", "iscsi-inq").disks(192).withoutVolume());
         a.sfo.must("cdp create demo/tank --size 192M --backing a=%s --backing b=%s"
                 .formatted(a.disk().device(), b.disk().device()));
-        a.sfo.must("target create demo vm --volume tank --size 32M --size 32M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --volume tank --size 32M --size 32M");
         cluster.awaitMirrors(a, b);
         var before = b.dump();
         String identity = identity();

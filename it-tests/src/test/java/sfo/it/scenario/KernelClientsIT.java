@@ -25,7 +25,7 @@ class KernelClientsIT extends Scenario {
     @Test
     void programsLoseNothingInAMoveBesideAnIdleAndADeadClient() {
         serve(realServers().volume("--size 256M"));
-        a.sfo.must("target create demo vm --volume tank --size 64M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --volume tank --size 64M");
         KernelClient busy = KernelClient.boot(cluster, 1);
         KernelClient.boot(cluster, 2).mount(Protocol.NFS4, "n");
         KernelClient dead = KernelClient.boot(cluster, 3);
@@ -61,7 +61,7 @@ class KernelClientsIT extends Scenario {
     @Test
     void damageOnTheServerIsFoundForEveryProgramAndProtocol() {
         serve(realServers());
-        a.sfo.must("target create demo vm --volume tank --size 16M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --volume tank --size 16M");
         KernelClient client = KernelClient.boot(cluster, 1);
         List<RunningClient> all = Stream.of(
                         start(client.mount(Protocol.NFS3, "n"), Program.APPEND),

@@ -15,7 +15,7 @@ class LibrariesIT extends Scenario {
     @Test
     void everyMemberTestsItsServersOnceAndAgainAfterAnUpdate() {
         serve(realServers().withSelfTests());
-        a.sfo.must("target create demo vm --volume tank --size 16M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --volume tank --size 16M");
         a.sfo.awaitCheck(check -> check.codes().stream().noneMatch(code -> code.startsWith("SELF-TEST")));
         for (Node member : cluster.members()) {
             assertThat(member.sh("ls " + member.data() + "/self-tests").lines())
@@ -47,7 +47,7 @@ class LibrariesIT extends Scenario {
         // An unmodified NFS server starts with a grace period of one lease.
         a.sfo.must("group set demo --nfs-lease 10");
         cluster.createVolumeAndShares("--size 96M");
-        a.sfo.must("target create demo vm --volume tank --size 16M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --volume tank --size 16M");
         assertThat(modified(a)).containsExactly("ganesha.nfsd", "smbd", "tgtd");
 
         a.sfo.must("group set demo --unmodified-servers on");

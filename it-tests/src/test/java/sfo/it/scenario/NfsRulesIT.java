@@ -42,7 +42,7 @@ class NfsRulesIT extends Scenario {
         a.sfo.must("share set demo two --client 10.77.0.0/24(ro) --client build.example.com(rw,all_squash,anonuid=5)");
         assertThat(a.sfo.client("share list").out())
                 .contains("client(rw,no_root_squash,", "*.example.com(ro,root_squash,", "mount: " + IMPORTED);
-        Reply conflict = a.sfo.client("share create demo x --nfs -y --mount-path /srv/two");
+        Reply conflict = a.sfo.client("share create demo x --nfs -y --mount-path /srv/two --client 10.77.0.0/24");
         assertThat(conflict.err()).contains("share two is mounted there");
         Reply typo = a.sfo.client("share set demo two --client biuld.example.com");
         assertThat(typo.err()).contains("getent ahosts biuld.example.com");

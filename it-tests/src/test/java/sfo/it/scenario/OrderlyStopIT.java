@@ -76,7 +76,7 @@ class OrderlyStopIT extends Scenario {
     void aStandbyHasNoLinksLeftWhenItShutsDown(boolean vote) {
         serve((vote ? realServers().automatic() : realServers()).tools("systemctl"));
         a.sfo.must("cdp create demo/more --size 32M");
-        a.sfo.must("share create demo m --nfs --volume more");
+        a.sfo.must("share create demo m --nfs --volume more --client 10.77.0.0/24");
         if (vote) {
             Health.awaitReplicaVote(cluster, a);
         }

@@ -21,7 +21,7 @@ class PoolIT extends Scenario {
         cluster.nodes().forEach(PoolIT::boot);
         cluster.serve();
         a.sfo.must("cdp create demo/tank --size 128M --fs zfs");
-        a.sfo.must("share create demo s --smb --guest --volume tank");
+        a.sfo.must("share create demo s --smb --guest --volume tank --path data");
         cluster.awaitMirrors(a, b);
         assertThat(b.sh("zpool list -H -o name")).doesNotContain("demo.tank");
         a.sh("zfs create -o compression=gzip demo.tank/home");

@@ -46,7 +46,7 @@ class PowerCutIT extends Scenario {
         reuse(localServers().withoutVolume().tools("nbdfuse", "mkfs.xfs", "mkfs.btrfs", "tcpdump", "tgtd"));
         if (a.disks().isEmpty()) {
             MEBIBYTES.forEach((type, size) -> createExport(type, size, "--fs " + type));
-            a.sfo.must("target create demo vm --volume ext4 --size 32M");
+            a.sfo.must("target create demo vm --client 10.77.0.0/24 --volume ext4 --size 32M");
             cluster.awaitReady(a);
         }
     }
@@ -56,7 +56,7 @@ class PowerCutIT extends Scenario {
         String onB = b.addDisk(name, mebibytes).device();
         a.sfo.must("cdp create demo/%s --size %dM --backing a=%s --backing b=%s %s"
                 .formatted(name, mebibytes, onA, onB, options));
-        a.sfo.must("share create demo " + name + " --nfs --volume " + name);
+        a.sfo.must("share create demo " + name + " --nfs --path data --client 10.77.0.0/24 --volume " + name);
     }
 
     @Test

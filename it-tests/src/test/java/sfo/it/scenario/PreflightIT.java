@@ -20,7 +20,7 @@ class PreflightIT extends Scenario {
         serve(localServers());
         writeLetter(a, "data");
         writeLetter(a, "data/inner");
-        a.sfo.must("share create demo inner --nfs --path data/inner --option Enable_NLM=true");
+        a.sfo.must("share create demo inner --nfs --path data/inner --client 10.77.0.0/24 --option Enable_NLM=true");
         a.sfo.whenReady("move demo");
         cluster.awaitMirrors(b, a);
 

@@ -26,13 +26,16 @@ class PrerequisitesIT extends Scenario {
         }
         cluster.serve();
         a.sfo.must("cdp create demo/tank --size 96M");
-        a.sfo.must("share create demo s --smb --guest --volume tank");
+        a.sfo.must("share create demo s --smb --guest --volume tank --path data");
         cluster.awaitMirrors(a, b);
 
         assertNeeds(a, "cdp create demo/x --size 320M --fs xfs", "xfsprogs");
         assertNeeds(a, "cdp create demo/x --size 320M --fs btrfs", "btrfs-progs");
-        assertNeeds(a, "share create demo n --nfs", "libnfs-utils netbase nfs-ganesha nfs-ganesha-vfs rpcbind");
-        assertNeeds(a, "target create demo t --volume tank --size 16M", "tgt");
+        assertNeeds(
+                a,
+                "share create demo n --nfs --client 10.77.0.0/24",
+                "libnfs-utils netbase nfs-ganesha nfs-ganesha-vfs rpcbind");
+        assertNeeds(a, "target create demo t --client 10.77.0.0/24 --volume tank --size 16M", "tgt");
         assertNeeds(a, "auto create demo c --sync --volume tank --at @daily --to /srv/copy", "rsync");
 
         forEachTool(b, HIDE, "smbd", "mkfs.ext4");

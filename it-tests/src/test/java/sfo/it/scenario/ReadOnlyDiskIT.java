@@ -53,7 +53,7 @@ class ReadOnlyDiskIT extends Scenario {
         turnReadOnly();
         embedded().write("on b");
         assertRefused("undo demo");
-        assertRefused("share create demo more --nfs --volume tank");
+        assertRefused("share create demo more --nfs --volume tank --client 10.77.0.0/24");
         assertThat(b.sfo.status().serves()).isTrue();
         assertThat(a.sfo.status().replicatesAs("SECONDARY")).isTrue();
 

@@ -18,7 +18,9 @@ class RecoveryCommandsIT extends Scenario {
     @Test
     void operatorGetsPastAServerThatCannotStartAndRestoresTheConfiguration() throws IOException {
         serve(anyCluster().stepFaults());
-        assertThat(a.sfo.must("share create demo private --smb").codes()).contains("SHARE-EXPOSED");
+        assertThat(a.sfo.must("share create demo private --smb --path data --accept-exposure")
+                        .codes())
+                .contains("SHARE-EXPOSED");
         assertThat(a.sfo.check().codes()).contains("SHARE-EXPOSED");
         String backup = a.sfo.must("backup now").json().findValue("sequence").asText();
         RunningClient writer = cluster.startWriter("records");
@@ -35,7 +37,7 @@ class RecoveryCommandsIT extends Scenario {
         b.killAgent();
         b.start();
         b.sfo.awaitState("DEGRADED");
-        b.sfo.must("share create demo later --nfs");
+        b.sfo.must("share create demo later --nfs --client 10.77.0.0/24");
         b.clearStepFaults();
         assertThat(b.sfo.must("resume demo").codes()).isEmpty();
         assertThat(b.sfo.status().state()).isEqualTo("FAILED_OVER");

@@ -193,7 +193,7 @@ class RefusalsIT extends Scenario {
                 "failover demo",
                 "undo demo",
                 "resume demo",
-                "share create demo x --nfs --volume tank",
+                "share create demo x --nfs --volume tank --client 10.77.0.0/24",
                 "share set demo n --nfs --read-only",
                 "share destroy demo n --nfs -y",
                 "cdp create demo/more --size 64M",

@@ -24,7 +24,7 @@ class RestoreIT extends Scenario {
         StockClients clients = StockClients.of(cluster);
         String backup = cluster.folder() + "/backup/";
         writeLetter(a, "data");
-        a.sfo.must("target create demo vm --size 16M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --size 16M");
         assertThat(clients.lunIo("vm", 1, "write -P 1 0 4k")).isTrue();
         a.sh("rsync -a " + TANK + "/ " + backup + "; umask 077; echo secret-8c1f0 >/run/password");
         a.sfo.must("move demo --to b");

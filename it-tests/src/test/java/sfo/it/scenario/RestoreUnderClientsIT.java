@@ -21,7 +21,7 @@ class RestoreUnderClientsIT extends Scenario {
     @Test
     void otherUsersGetNoErrorsAndAMountedLunIsNotReplaced() {
         serve(realServers().volume("--size 256M"));
-        a.sfo.must("target create demo vm --volume tank --size 32M");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --volume tank --size 32M");
         KernelClient client = KernelClient.boot(cluster, 1);
         a.sh("cd " + TANK + "/data; mkdir docs; echo one >letter; echo one >docs/report");
         a.sfo.must("snapshot create demo/tank monday");
@@ -64,7 +64,7 @@ class RestoreUnderClientsIT extends Scenario {
 
     @Test
     void namesMistakesInAShareAndEditsToItsConfiguration() {
-        serve(localServers());
+        serve(localServers().beforeStart(HostFiles::separateEtc));
         a.sfo.refused("ACCOUNT-MISSING", "share create demo forced --smb", "--option", "force user=nosuch");
         assertThat(a.sfo.must("share create demo listed --smb", "--option", "valid users=alcie")
                         .codes())
@@ -80,9 +80,9 @@ class RestoreUnderClientsIT extends Scenario {
 
     @Test
     void aLongRestoreKeepsNfsClientsWaitingAndLetsOtherSmbSharesContinue() {
-        serve(localServers().stepFaults());
+        serve(localServers().stepFaults().beforeStart(HostFiles::separateEtc));
         a.sfo.must("share create demo other --smb --guest --path other --create-directories");
-        a.sfo.must("share create demo other --nfs --path other");
+        a.sfo.must("share create demo other --nfs --path other --client 10.77.0.0/24");
         a.sh("cd " + TANK + "; mkdir data/docs; printf 1 | tee data/docs/file other/file");
         a.sfo.must("snapshot create demo/tank monday");
         a.sh("printf 2 >" + TANK + "/data/docs/file");

@@ -53,10 +53,10 @@ class RestoringPageIT extends Scenario {
         long logins = logins(vault);
         b.sfo.must("auto run g1 nightly");
         assertThat(logins(vault) - logins).isLessThanOrEqualTo(3);
-        assertThat(vault.resolve("tank/data/reports.locked/q1")).hasContent("encrypted");
+        assertThat(vault.resolve("tank/docs/reports.locked/q1")).hasContent("encrypted");
         run("From an off-site copy", day);
         assertThat(whatClientsSee()).isEqualTo(original);
-        assertThat(b.sh("ls /srv/sfo/g1/tank/data")).isEqualTo("reports\n");
+        assertThat(b.sh("ls /srv/sfo/g1/tank/docs")).isEqualTo("reports\n");
         Path oldSite = cluster.folder();
         startPair("c", "d", vault);
         assertThat(oldSite).doesNotExist();

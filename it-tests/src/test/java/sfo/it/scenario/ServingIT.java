@@ -40,7 +40,7 @@ class ServingIT extends Scenario {
         embedded().failOver("--reason", "a lost its power supply");
         embedded().write("from b");
         embedded().write("new", "from b");
-        b.sfo.must("share create demo added --nfs --volume tank");
+        b.sfo.must("share create demo added --nfs --volume tank --client 10.77.0.0/24");
         b.sfo.must("share set demo s --read-only");
         b.sfo.must("group set demo -m 02:77:00:00:01:00 -y");
         JsonNode changed = b.sfo.status().group().path("definition");
@@ -105,7 +105,7 @@ class ServingIT extends Scenario {
                 b.sfo.expect(2, "failover demo --mac 01:00:5e:00:00:01"),
                 b.sfo.expect(2, "fail-over demo"),
                 b.sfo.expect(2, "undo demo --quickly"),
-                b.sfo.expect(2, "share create demo x --nfs --volume nowhere"),
+                b.sfo.expect(2, "share create demo x --nfs --volume nowhere --client 10.77.0.0/24"),
                 b.sfo.expect(2, "backup show a first"));
         assertThat(replies).noneMatch(reply -> (reply.out() + reply.err()).isBlank());
         before.assertUnchangedIn(embedded().tree(b));
@@ -114,7 +114,7 @@ class ServingIT extends Scenario {
     @Test
     void shareThatCannotBeServedChangesNothing() {
         a.failStep("nfs-server", "apply before fail");
-        a.sfo.expect(4, "share create demo broken --nfs --volume tank");
+        a.sfo.expect(4, "share create demo broken --nfs --volume tank --client 10.77.0.0/24");
         assertThat(a.sfo.must("share list demo").out()).doesNotContain("broken");
         embedded().write("still served");
         embedded().assertServes(a, "still served");

@@ -21,7 +21,7 @@ class SharedDiskIT extends Scenario {
     void failoverNeedsAnOverrideButAMoveDoesNot() {
         serve(localServers());
         a.sfo.must("cdp create demo/disk --size 64M --shared " + HostStorage.sharedDisk(cluster));
-        a.sfo.must("share create demo d --nfs --volume disk");
+        a.sfo.must("share create demo d --nfs --volume disk --client 10.77.0.0/24");
         assertThat(a.sfo.expect(2, "cdp disable demo/disk -y").out()).contains("has no mirror");
         RunningClient writer = cluster.startWriter(cluster.nfsWriter("d", "records"));
         writer.awaitWrites(20);

@@ -29,7 +29,7 @@ class SiteRestoreIT extends Scenario {
         a.sh("mkdir %s/tank %<s/docs; umask 077; echo secret-8c1f0-x >/run/secret".formatted(vault));
         a.sfo.must("cdp create demo/docs --size 320M --fs xfs");
         a.sfo.must("user add demo alice --password /run/secret");
-        a.sfo.must("target create demo vm --size 16M --volume docs");
+        a.sfo.must("target create demo vm --client 10.77.0.0/24 --size 16M --volume docs");
         a.sfo.must("target create demo closed --size 16M --volume tank --chap-user host --chap-secret /run/secret");
         a.sfo.must("group set demo --nfs-lease 30");
         HostFiles.writeLetter(a, "data");

@@ -33,7 +33,7 @@ class SmbClientsIT extends Scenario {
 
     @Test
     void inMovesUndosAndChanges() {
-        serve(realServers().volume("--size 256M"));
+        serve(realServers().volume("--size 256M").beforeStart(HostFiles::separateEtc));
         a.sfo.must("share create demo d --smb --guest --path d --create-directories");
         KernelClient client = KernelClient.boot(cluster, 1);
         Mount guest = client.mount(Protocol.SMB, "d", "guest");

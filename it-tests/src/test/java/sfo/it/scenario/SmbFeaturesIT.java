@@ -69,7 +69,7 @@ class SmbFeaturesIT extends Scenario {
                 path = /old/backup
                 server smb encrypt = required
                 """);
-        a.sfo.must("share import demo " + old + " --root /old=tank -y");
+        a.sfo.must("share import demo " + old + " --root /old=tank -y --accept-exposure");
         assertThat(a.sfo.text("share list"))
                 .contains(TEAM, "backup$", "homes/%S")
                 .doesNotContain("gone");

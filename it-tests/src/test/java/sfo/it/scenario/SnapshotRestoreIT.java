@@ -40,7 +40,7 @@ class SnapshotRestoreIT extends Scenario {
     }
 
     private void snapshotAndDamage() {
-        a.sfo.must("target create demo vm --size 16M");
+        a.sfo.must("target create demo vm --everyone --size 16M");
         write(a, 1);
         b.sfo.must("snapshot create demo/tank monday");
         write(a, 2);

@@ -45,7 +45,7 @@ class SnapshotsIT extends Scenario {
         cluster.start();
         cluster.createGroup();
         a.sfo.must("cdp create demo/tank " + (zfs ? "--zfs pool" : "--btrfs " + POOL) + "/tank");
-        a.sfo.must("share create demo s --smb --guest --volume tank");
+        a.sfo.must("share create demo s --smb --guest --volume tank --path data");
         until("b plans the share", () -> b.sfo.run("plan demo").out().contains("servers.smb"));
         cluster.awaitMirrors(a, b);
     }
@@ -239,6 +239,7 @@ class SnapshotsIT extends Scenario {
     void previousVersionsSurviveAFailover() {
         serveFrom(Pool.BTRFS);
         StockClients clients = StockClients.of(cluster);
+        a.sfo.must("share set demo s --option", "previous versions=btrfs");
         a.sh("echo first draft >" + TANK + "/data/report");
         a.sfo.must("auto create demo yearly --snap --volume tank --keep 2 --at", "0 3 1 1 *");
         a.sfo.must("auto run yearly");

@@ -64,7 +64,7 @@ class StrangeToolsIT extends Scenario {
     @Test
     void failoverIsRefusedDoneOrUndone() throws Exception {
         serve(localServers().group("--lease 5"));
-        a.sfo.must("target create demo disk --size 16M");
+        a.sfo.must("target create demo disk --client 10.77.0.0/24 --size 16M");
         RunningClient writer = cluster.startWriter("records");
         writer.awaitWrites(50);
         SurvivorState before = SurvivorState.afterPowerCut(cluster);

@@ -16,7 +16,7 @@ import sfo.testing.LongTest;
 /** The {@code sfo target} commands around a failover and an undo. */
 @LongTest
 class TargetsIT extends Scenario {
-    private static final String CREATE = "target create demo vm --volume tank --size 16M";
+    private static final String CREATE = "target create demo vm --client 10.77.0.0/24 --volume tank --size 16M";
     private static final int OFFSET = 4096;
 
     @Test

@@ -102,7 +102,7 @@ class TiebreakerIT extends Scenario {
         });
         survive("a move without the share", b, () -> {
             nas.cutPower();
-            a.sfo.must("share create demo more --nfs --volume tank --path more --create-directories");
+            a.sfo.must("share create demo more --nfs --volume tank --client 10.77.0.0/24");
             a.sfo.whenReady("move demo --to b");
         });
         writer.assertNothingLost();

@@ -27,7 +27,7 @@ class ZfsSiteRestoreIT extends Scenario {
         HostFiles.writeLetter(a, "data");
         HostFiles.writeLetter(a, "home");
         a.sfo.must("user add demo alice --password /run/password");
-        a.sfo.must("share create demo s --smb");
+        a.sfo.must("share create demo s --smb --path data");
         assertThat(a.sfo.must("auto create demo stream --sync --at @monthly --keep 2 --to zfs:///back/tank")
                         .out())
                 .contains("COPY-HAS-SECRETS");

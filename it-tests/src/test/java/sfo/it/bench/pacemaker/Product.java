@@ -21,9 +21,9 @@ record Product(Cluster cluster) implements Contender {
     void createStorage(String group, Disk disk) {
         Operator sfo = cluster.home().sfo;
         sfo.must("cdp create %s/tank --engine drbd --backing a=%s --backing b=%2$s".formatted(group, disk.device()));
-        sfo.must("share create " + group + " export --nfs --path export --create-directories");
+        sfo.must("share create " + group + " export --nfs --path export --create-directories --client 10.77.0.0/24");
         sfo.must("share create " + group + " docs --smb --guest --path docs --create-directories");
-        sfo.must("target create " + group + " vm --volume tank --size " + LUN_MEBIBYTES + "M");
+        sfo.must("target create " + group + " vm --client 10.77.0.0/24 --volume tank --size " + LUN_MEBIBYTES + "M");
     }
 
     @Override

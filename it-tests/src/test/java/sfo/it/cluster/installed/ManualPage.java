@@ -17,8 +17,17 @@ import sfo.it.cluster.Shell;
 import sfo.it.cluster.Unchecked;
 import sfo.ops.exec.Exec;
 
-/** A page of the manual, whose commands a scenario runs in order, once each. Only placeholders are replaced. */
+/**
+ * A page of the manual, whose commands a scenario runs in order, once each. Only placeholders are replaced, and a
+ * password is passed where a person would type it.
+ */
 public final class ManualPage {
+    /** The password of the pages' user ann. */
+    public static final String PASSWORD = "secret-8c1f0";
+
+    /** The cifs mount options that log in as that user. */
+    public static final String LOGIN = "username=ann,password=" + PASSWORD;
+
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```(console|hocon)\n(.*?)^```");
     private static final Pattern COMMAND = Pattern.compile("(?m)^([a-z]*)# (.*)");
     private static final Pattern SETTINGS = Pattern.compile("# On (.*), append to (\\S+)\n");
@@ -132,6 +141,8 @@ public final class ManualPage {
                 .replace("DISK-A", diskName(cluster.node("a")))
                 .replace("DISK-B", diskName(cluster.node("b")))
                 .replace("SIZE", "256M")
+                .replaceFirst("^sfo user add .*", "echo " + PASSWORD + " | $0 --password -")
+                .replace("username=ann", LOGIN)
                 .replace("https://chat.", "http://chat.");
     }
 
