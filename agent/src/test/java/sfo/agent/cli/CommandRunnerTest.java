@@ -472,7 +472,7 @@ class CommandRunnerTest {
                                         true,
                                         false,
                                         List.of("10.77.0.0/24"),
-                                        Map.of()))),
+                                        Map.of("PrivilegedPort", "true")))),
                         new Requests.ShareChange(
                                 "g1",
                                 "docs",
@@ -480,7 +480,7 @@ class CommandRunnerTest {
                                 Optional.empty(),
                                 Optional.of(false),
                                 Optional.of(List.of()),
-                                Map.of()),
+                                Map.of("audience", "everyone")),
                         new Requests.NewVolume(
                                 "g1",
                                 "new",
@@ -555,7 +555,7 @@ class CommandRunnerTest {
                                 List.of("iqn.1993-08.org.debian:01:ab12"),
                                 List.of(),
                                 Optional.empty(),
-                                true),
+                                false),
                         new Requests.TargetChange(
                                 "g1",
                                 "vm",
@@ -826,6 +826,7 @@ class CommandRunnerTest {
             Map.entry("cdp grow", "tank --size +1G"),
             Map.entry("target grow", "g1 vm --lun 1 --size +1G"),
             Map.entry("target resolve", "g1 vm --lun 1 --use restored"),
+            Map.entry("share show", "g1 docs"),
             Map.entry("share reopen", "g1"),
             Map.entry("share end-grace", "g1"),
             Map.entry("auto adopt", "g1 nightly"),

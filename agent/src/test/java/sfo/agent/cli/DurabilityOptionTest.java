@@ -17,7 +17,7 @@ class DurabilityOptionTest {
     @ParameterizedTest
     @CsvSource({"client, client", "strict, strict", "group, ''"})
     void createAndSetStoreTheOption(String word, String stored) {
-        assertThat(console.types(agent, "share create g1 vm --nfs --durability " + word))
+        assertThat(console.types(agent, "share create g1 vm --nfs --everyone --durability " + word))
                 .isZero();
         assertThat(console.types(agent, "share set g1 docs --smb --durability " + word))
                 .isZero();

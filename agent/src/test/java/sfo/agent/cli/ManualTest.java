@@ -23,6 +23,7 @@ import picocli.CommandLine;
 import sfo.agent.boot.Main;
 import sfo.agent.demo.Demo;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.Share;
 import sfo.protocol.model.Volume;
 
 /** Checks the README, the manual and the systemd unit against the product. */
@@ -40,7 +41,7 @@ class ManualTest {
 
     /** These commands need a file or a third appliance that the fake agent lacks, so they are parsed but not run. */
     private static final Pattern PARSED_ONLY = Pattern.compile(
-            ".* --tiebreaker-credentials .*|sfo (init|join)( .*)?|sfo (apply|restore|snapshot|share import|target import|group replace|backup export|backup restore|support-bundle) .*");
+            ".* --tiebreaker-credentials .*|sfo user add (?!.* --no-password).*|sfo (init|join)( .*)?|sfo (apply|restore|snapshot|share import|target import|group replace|backup export|backup restore|support-bundle) .*");
 
     @Test
     void readmeHasAtMostAThousandWords() throws IOException {
@@ -159,7 +160,7 @@ class ManualTest {
     }
 
     /**
-     * The setups in which the manual's examples are tried: a pair, no volume, no group, a witness, a ZFS pool, and a
+     * The setups in which the manual's examples are tried: a pair, another share, no volume, no group, a witness, a ZFS pool, and a
      * spare and a unit. Each example must succeed in at least one setup.
      */
     private static Stream<FakeOperations> situations() {
@@ -191,7 +192,10 @@ class ManualTest {
                                         g1.shares())
                                 .withUnits(List.of("postgresql@15-main.service")),
                         "a"));
-        return Stream.of(new FakeOperations(), noVolume, noGroup, withWitness, withPool, withSpare);
+        FakeOperations withSales = new FakeOperations();
+        Share sales = new Share("sales", Share.Protocol.SMB, "tank", "sales", false, false, List.of(), 1, Map.of());
+        withSales.groups.set(0, FakeOperations.view(g1.withShares(List.of(sales)), "a"));
+        return Stream.of(new FakeOperations(), withSales, noVolume, noGroup, withWitness, withPool, withSpare);
     }
 
     private static String outcome(FakeOperations agent, String... argv) {
@@ -249,7 +253,7 @@ class ManualTest {
 
     /** Splits a command line into arguments, honouring double quotes. */
     private static List<String> argv(String line) {
-        Matcher each = Pattern.compile("\"([^\"]*)\"|(\\S+)").matcher(line);
+        Matcher each = Pattern.compile("\"([^\"]*)\"|(\\S+)").matcher(line.replaceAll("(?<= )'([^']*)'", "\"$1\""));
         return each.results().map(ManualTest::word).toList();
     }
 

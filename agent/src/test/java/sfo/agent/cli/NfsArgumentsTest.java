@@ -2,12 +2,15 @@ package sfo.agent.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import sfo.agent.cli.render.ShareAccess;
 import sfo.protocol.control.Requests;
+import sfo.protocol.model.Audience;
+import sfo.protocol.model.NfsClient;
 import sfo.protocol.model.NfsExport;
 import sfo.protocol.model.Share;
 
@@ -30,17 +33,22 @@ class NfsArgumentsTest {
     }
 
     @Test
-    void plainAddressesAreStoredAsByTheFirstRelease() {
+    void plainAddressesNeedNoRules() {
         assertThat(console.types(agent, "share create g1 vm --nfs --mount-path /vm --client 10.0.0.0/24"))
                 .isZero();
         assertThat(((Requests.NewShares) agent.asked.get(0)).shares().get(0).options())
-                .isEmpty();
+                .isEqualTo(Map.of(NfsClient.SECURE, "true"));
     }
 
     @Test
     void aNewListOfClientsRemovesTheOldRules() {
+        Share export =
+                new Share("docs", Share.Protocol.NFS, "tank", "docs", false, false, List.of("10.0.0.5"), 1, Map.of());
+        agent.groups.set(0, FakeOperations.view(FakeOperations.G1.withShares(List.of(export)), "a"));
+
         assertThat(console.types(agent, "share set g1 docs --nfs --everyone")).isZero();
-        assertThat(((Requests.ShareChange) agent.asked.get(0)).options()).isEqualTo(Map.of(NfsExport.RULES, ""));
+        assertThat(((Requests.ShareChange) agent.asked.get(0)).options())
+                .isEqualTo(Map.of(NfsExport.RULES, "", Audience.OPTION, Audience.EVERYONE));
     }
 
     @ParameterizedTest

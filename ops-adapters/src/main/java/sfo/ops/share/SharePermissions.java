@@ -112,7 +112,7 @@ public final class SharePermissions {
                     found.add(ReasonCode.ACCESS_OPEN.warns(
                             "every account on the appliance can read the files of share " + share.name() + " in "
                                     + path,
-                            "run: " + share.command("set", group.name()) + " --write '*'"));
+                            "run: sfo share set " + group.name() + " " + share.arguments() + " --write '*'"));
                 }
             }
         } catch (IOException e) {
@@ -122,9 +122,11 @@ public final class SharePermissions {
     }
 
     private String repeatRights(Share share) {
-        String key = share.options().containsKey(Rights.WRITE) ? Rights.WRITE : Rights.READ;
-        return share.command("set", group.name()) + " --" + key + " "
-                + ShellWord.of(share.options().getOrDefault(key, ""));
+        Rights rights = Rights.of(share);
+        String option = rights.write().isEmpty()
+                ? " --read " + ShellWord.of(String.join(",", rights.read()))
+                : " --write " + ShellWord.of(String.join(",", rights.write()));
+        return "sfo share set " + group.name() + " " + share.arguments() + option;
     }
 
     private Path mount(Share share) {

@@ -1,6 +1,7 @@
 package sfo.ops.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import sfo.protocol.model.Share;
@@ -37,12 +39,25 @@ class MissingDirectoriesTest {
         assertThat(create("read", true, Map.of())).isEqualTo("755");
         assertThat(create("homes/%S", false, Map.of())).isEqualTo("755");
         assertThat(create("user", false, Map.of("valid users", own.owner().getName())))
-                .isEqualTo("755");
+                .isEqualTo("700");
         assertThat(create(
                         "group", false, Map.of("valid users", "@" + own.group().getName())))
-                .isEqualTo("2775");
+                .isEqualTo("2770");
         assertThat(create("domain", false, Map.of("valid users", "@no-such-group")))
                 .isEqualTo("777");
+    }
+
+    @Test
+    void aFailureLeavesNoDirectory() throws Exception {
+        Files.createFile(volume.resolve("file"));
+        List<Share> shares = Stream.of("new/deep", "file/below")
+                .map(path -> new Share("s", Share.Protocol.SMB, "tank", path, false, false, List.of(), 1, Map.of()))
+                .toList();
+
+        assertThatThrownBy(() -> MissingDirectories.create(shares, name -> volume))
+                .isInstanceOf(HostException.class);
+
+        assertThat(volume.resolve("new")).doesNotExist();
     }
 
     @Test

@@ -578,11 +578,6 @@ public enum ReasonCode {
             "A DRBD volume is mirrored without encryption, although no setting asks for that",
             "Run [`sfo cdp encrypt`](../storage/drbd.md#encryption), or set `encrypt-drbd = false` on every member",
             Weight.WARNS),
-    DASHBOARD_CA_UNCONSTRAINED(
-            Area.HOST,
-            "The dashboard's certificate was signed by a CA that can also sign other sites' names",
-            "Run the command shown, and replace the CA in the browsers",
-            Weight.WARNS),
     TUNNEL_DOWN(
             Area.HOST,
             "The [tunnel](../storage/drbd.md#encryption) of a DRBD volume cannot be set up, or carries no traffic",
@@ -637,7 +632,7 @@ public enum ReasonCode {
             Weight.WARNS),
     SHARE_EXPOSED(
             Area.HOST,
-            "A share exposes LUNs, snapshots or the files of a more restricted share. Blocks a change that causes this",
+            "A share exposes LUNs, snapshots or the files of a more restricted share, or a bridge floods its traffic. Blocks a change that causes this",
             "Give each share its own directory or the same restrictions, or add `--accept-exposure`",
             Weight.BLOCKS,
             Weight.WARNS),

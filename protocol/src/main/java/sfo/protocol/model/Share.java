@@ -113,10 +113,9 @@ public record Share(
                 && (name.equalsIgnoreCase("homes") || !SmbVariables.in(path).isEmpty());
     }
 
-    /** The start of a command for this share, such as {@code sfo share set g1 docs --smb}. */
-    public String command(String verb, String group) {
-        return "sfo share " + verb + " " + group + " " + ShellWord.of(name) + " --"
-                + protocol.name().toLowerCase(Locale.ROOT);
+    /** The arguments that name this share in a command, such as {@code docs --smb}. */
+    public String arguments() {
+        return ShellWord.of(name) + " --" + protocol.name().toLowerCase(Locale.ROOT);
     }
 
     public Share withPath(String changed) {

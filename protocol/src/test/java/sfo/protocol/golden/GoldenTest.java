@@ -107,6 +107,7 @@ class GoldenTest {
                 first,
                 Stream.of(
                                 Stored.later(),
+                                StoredAccess.samples(),
                                 StoredMoves.samples(),
                                 StoredRenewals.samples(),
                                 StoredDrbd.samples(),

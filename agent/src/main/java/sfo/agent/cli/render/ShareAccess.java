@@ -75,6 +75,7 @@ public final class ShareAccess {
         for (String key : SHOWN) {
             String value = share.options().get(key);
             boolean usual = (key.startsWith("Anonymous_") && NOBODY.equals(value))
+                    || (key.equals(NfsClient.SECURE) && "true".equals(value))
                     || (key.equals(Rights.WRITE) && Rights.ALL.equals(value));
             boolean overridden = !rules.isEmpty()
                     && rules.stream().allMatch(rule -> rule.settings().containsKey(key));

@@ -113,8 +113,8 @@ public final class ExposureRules {
         kinds.forEach((kind, share) -> Stream.ofNullable(found.get(kind))
                 .forEach(what -> reasons.add(ReasonCode.SHARE_EXPOSED.warns(
                         ResourceNames.of(share) + " (" + share.volume() + "/" + share.directory() + ") exposes " + what,
-                        "if this is not intended, restrict the share, or remove it and keep its files: "
-                                + share.command("destroy", group.name())))));
+                        "if this is not intended, restrict the share, or remove it and keep its files: sfo share destroy "
+                                + group.name() + " " + share.arguments()))));
         return reasons;
     }
 

@@ -37,7 +37,7 @@ public final class OpenAccess {
         for (Share share : shares) {
             boolean nfs = share.protocol() == Share.Protocol.NFS;
             String name = ResourceNames.of(share);
-            String set = share.command("set", group.name());
+            String set = "sfo share set " + group.name() + " " + share.arguments();
             if ((nfs || share.guest()) && !Audience.isStated(share)) {
                 open.add(everyone(name, set, local));
             }
@@ -57,7 +57,8 @@ public final class OpenAccess {
                     .ifPresent(directory -> closed.add(ReasonCode.RIGHTS_NOT_APPLIED.warns(
                             "the users of " + name + " cannot enter the directory of "
                                     + ResourceNames.of(directory.share()) + ", whose writers include no local group",
-                            "name a group with --write in: " + directory.share().command("set", group.name()))));
+                            "name a group with --write in: sfo share set " + group.name() + " "
+                                    + directory.share().arguments())));
         }
         for (IscsiTarget target : targets) {
             if (target.admitsAll() && !target.everyone()) {
@@ -93,8 +94,7 @@ public final class OpenAccess {
 
     /** The error for a target that would admit everyone, although nobody has asked for that. */
     public static Invalid refusal(GroupDefinition group, IscsiTarget target) {
-        return ShareDefaults.noAudience(
-                "target " + target.name(), "clients, initiators or CHAP user", forTarget(group));
+        return ShareDefaults.noAudience("target", target.name(), forTarget(group));
     }
 
     /** The kernel's server cannot restrict access by address. */

@@ -93,7 +93,7 @@ public final class ShareDefaults {
         Map<String, String> options = new TreeMap<>(share.options());
         if (share.protocol() == Share.Protocol.NFS) {
             if (!Audience.isStated(share) && former.map(Audience::isStated).orElse(true)) {
-                throw noAudience("NFS export " + share.name(), "clients", Audience.localOptions(group));
+                throw noAudience("NFS export", share.name(), Audience.localOptions(group));
             }
             if (former.map(old -> old.options().containsKey(NfsClient.SECURE)).orElse(true)) {
                 options.putIfAbsent(NfsClient.SECURE, "true");
@@ -117,12 +117,12 @@ public final class ShareDefaults {
     }
 
     /** @param options those that admit the local network */
-    public static Invalid noAudience(String what, String expected, String options) {
+    static Invalid noAudience(String kind, String name, String options) {
         return new Invalid(
-                "clients of " + what,
-                "",
-                "the " + expected + " that may use it. Repeat the command with " + options
-                        + ", or with --everyone to admit every host that can reach the address."
-                        + " In a group file, the keys are clients and everyone");
+                kind,
+                name,
+                "the clients that may use it; repeat the command with " + options
+                        + ", or with --everyone to admit every host that can reach the address"
+                        + " (in a group file: clients or everyone)");
     }
 }

@@ -90,9 +90,9 @@ public final class AccountRules {
                 && group.users().stream().anyMatch(user -> user.groups().containsKey(plain))) {
             remedy = "for the group of that name, write @" + plain;
         } else {
-            remedy = "correct the name, or run: sfo user "
-                    + (isGroup ? "set " + group.name() + " USER --group " : "add " + group.name() + " ")
-                    + ShellWord.of(plain);
+            remedy = isGroup
+                    ? "correct the name, or run: sfo user set " + group.name() + " USER --group " + ShellWord.of(plain)
+                    : "correct the name, or run: sfo user add " + group.name() + " " + ShellWord.of(plain);
         }
         return ReasonCode.ACCOUNT_MISSING.blocks(account(name) + " does not exist", remedy);
     }

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -27,6 +28,7 @@ import sfo.config.load.StandaloneFile;
 import sfo.protocol.json.Json;
 import sfo.protocol.model.DirectoryContents;
 import sfo.protocol.model.GroupDefinition;
+import sfo.protocol.model.IscsiTarget;
 import sfo.protocol.model.Share;
 
 class ApplyPlanTest {
@@ -194,13 +196,74 @@ class ApplyPlanTest {
         String volume = BARE + "volumes = [ { name = tank, size = 1G } ]\n";
         apply(volume);
         String shares = IntStream.range(0, 1_000)
-                .mapToObj(n -> "{ name = s" + n + ", protocol = nfs, path = d" + n + " }")
+                .mapToObj(n -> "{ name = s" + n + ", protocol = nfs, everyone = true, path = d" + n + " }")
                 .collect(Collectors.joining("\n", "shares = [\n", "\n]"));
 
         ApplyPlan plan = plan(volume + shares);
 
         assertThat(plan.steps()).singleElement().isInstanceOf(ApplyPlan.Shares.class);
         assertThat(plan.draft.shares()).hasSize(1_000);
+    }
+
+    /** A group as release 0.4.0 stored it, and the file that described it. */
+    private String earlierFile() throws IOException {
+        String rest = BARE + """
+                volumes = [ { name = tank, size = 1G } ]
+                targets = [ { name = vm, %s luns = [ { size = 16M } ] } ]
+                """;
+        GroupDefinition group = apply(rest.formatted("everyone = true,"));
+        IscsiTarget vm = group.targets().get(0);
+        groups = List.of(group.withTargets(List.of(new IscsiTarget(
+                        vm.name(), vm.iqn(), vm.id(), vm.luns(), List.of(), List.of(), Optional.empty(), false)))
+                .withShares(List.of(
+                        new Share("s", Share.Protocol.SMB, "tank", "", false, true, List.of(), 1, Map.of()),
+                        new Share("n", Share.Protocol.NFS, "tank", "", false, false, List.of(), 2, Map.of()))));
+        return rest.formatted("")
+                + "shares = [ { name = s, protocol = smb, guest = true }, { name = n, protocol = nfs } ]";
+    }
+
+    @Test
+    void aFileOfAnEarlierReleaseChangesNothing() throws IOException {
+        String file = earlierFile();
+
+        assertThat(plan(file).differences()).isEmpty();
+        assertThat(plan(GroupExport.hocon(GroupExport.of(groups.get(0)))).differences())
+                .isEmpty();
+    }
+
+    @Test
+    void aShareThatIsAddedToSuchAFileGetsItsOwnDirectory() throws IOException {
+        String file = earlierFile().replace("shares = [", "shares = [ { name = hr, protocol = smb },");
+
+        assertThat(apply(file).shares()).extracting(Share::directory).containsExactly("data", "data", "hr");
+    }
+
+    @Test
+    void suchAFileRebuildsItsSharesOnTheirDirectory() throws IOException {
+        String file = BARE + "volumes = [ { name = tank, size = 1G } ]\nshares = [ { name = s, protocol = smb%s } ]";
+
+        assertThat(plan(file.formatted("")).draft.shares().get(0).directory()).isEqualTo("data");
+        assertThat(plan(file.formatted(", write = [ ann ]"))
+                        .draft
+                        .shares()
+                        .get(0)
+                        .directory())
+                .isEqualTo("s");
+    }
+
+    @Test
+    void removingTheClientsOrRightsFromAFileOpensNothing() throws IOException {
+        String file = BARE + """
+                volumes = [ { name = tank, size = 1G } ]
+                shares = [ { name = s, protocol = smb%s }, { name = n, protocol = nfs%s } ]
+                targets = [ { name = vm, luns = [ { size = 16M } ]%s } ]
+                """;
+        String clients = ", clients = [ \"10.0.0.5\" ]";
+        apply(file.formatted(", write = [ \"@sales\" ], read = [ ann ]", clients, clients));
+
+        assertThat(plan(GroupExport.hocon(GroupExport.of(groups.get(0)))).steps())
+                .isEmpty();
+        assertThat(problems(file.formatted("", "", ""))).hasSize(3);
     }
 
     @Test

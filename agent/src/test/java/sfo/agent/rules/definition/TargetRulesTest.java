@@ -15,6 +15,7 @@ import sfo.protocol.control.Requests.NewLun;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.Invalid;
 import sfo.protocol.model.IscsiTarget;
+import sfo.protocol.model.KernelServer;
 import sfo.protocol.model.Lun;
 
 class TargetRulesTest {
@@ -48,7 +49,9 @@ class TargetRulesTest {
                                 new Lun(1, "tank", "luns/db-1", 64L << 20, "serial01"),
                                 new Lun(2, "tank", "luns/db-2", 64L << 20, "serial02")),
                         List.of(),
-                        List.of()));
+                        List.of(),
+                        Optional.empty(),
+                        true));
         GroupDefinition more = TargetRules.with(GROUP, made);
         assertThat(more.version()).isEqualTo(GROUP.version() + 1);
         assertThat(more.targets()).containsExactly(Sample.target("vm", 4), made);
@@ -110,6 +113,16 @@ class TargetRulesTest {
     }
 
     @Test
+    void aNewTargetNeedsAnAudience() {
+        Requests.NewTarget open = new Requests.NewTarget(
+                "files", "db", Optional.empty(), List.of(DISK), List.of(), List.of(), Optional.empty(), false);
+
+        refused(() -> TargetRules.made(GROUP, open, serials, List.of()), "\"db\"", "--client 10.77.0.0/24");
+        GroupDefinition lio = GROUP.withByKernel(List.of(KernelServer.ISCSI));
+        refused(() -> TargetRules.made(lio, open, serials, List.of()), "\"db\"", "--initiator");
+    }
+
+    @Test
     void requiresADistinctChapUserPerTargetAndSecret() {
         IscsiTarget guarded = TargetRules.changed(GROUP, chap(Optional.of("vm-1")), serials);
         assertThat(guarded.chapUser()).contains("vm-1");
@@ -118,8 +131,18 @@ class TargetRulesTest {
                         .chapUser())
                 .as("it stays unless it is named")
                 .contains("vm-1");
-        assertThat(TargetRules.changed(then, chap(Optional.empty()), serials).chapUser())
-                .isEmpty();
+        refused(() -> TargetRules.changed(then, chap(Optional.empty()), serials), "\"vm\"", "--everyone");
+        Requests.TargetChange open = new Requests.TargetChange(
+                "files",
+                "vm",
+                Optional.empty(),
+                Optional.of(List.of()),
+                List.of(),
+                List.of(),
+                Optional.of(Optional.empty()));
+        assertThat(TargetRules.changed(then, open, serials))
+                .matches(IscsiTarget::admitsAll)
+                .matches(IscsiTarget::everyone);
         refused(() -> TargetRules.changed(then, chap(Optional.of("vm-1")), serials), "\"vm-1\"", "changing the secret");
         Requests.NewTarget taken = new Requests.NewTarget(
                 "files",
