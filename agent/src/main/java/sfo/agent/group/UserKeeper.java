@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import sfo.agent.rules.definition.UserRules.Kept;
 import sfo.ops.api.Call;
 import sfo.ops.api.UserAccounts;
-import sfo.protocol.model.GroupUser;
 
 /** Creates the Unix accounts of the groups' users on this appliance, and retries after a failure. */
 final class UserKeeper {
@@ -21,28 +21,28 @@ final class UserKeeper {
     sealed interface Command {}
 
     /** The users of all groups of which this appliance is a member. */
-    record Keep(List<GroupUser> users) implements Command {}
+    record Keep(Kept users) implements Command {}
 
-    private record Finished(List<GroupUser> users, Optional<String> failure) implements Command {}
+    private record Finished(Kept users, Optional<String> failure) implements Command {}
 
     private record Retry() implements Command {}
 
     private final ActorContext<Command> context;
     private final TimerScheduler<Command> timers;
-    private final Function<List<GroupUser>, CompletionStage<?>> creation;
-    private List<GroupUser> wanted = List.of();
+    private final Function<Kept, CompletionStage<?>> creation;
+    private Kept wanted = new Kept(List.of(), List.of());
     private boolean running;
     private Optional<String> lastFailure = Optional.empty();
 
     /** @param creation creates the missing accounts, on another thread */
-    static Behavior<Command> create(Function<List<GroupUser>, CompletionStage<?>> creation) {
+    static Behavior<Command> create(Function<Kept, CompletionStage<?>> creation) {
         return Behaviors.setup(
                 context -> Behaviors.withTimers(timers -> new UserKeeper(context, timers, creation).behavior()));
     }
 
     static Behavior<Command> create(GroupEnvironment around, UserAccounts accounts) {
         return create(users -> around.runner().blocking(() -> {
-            accounts.create(users, Call.within(LIMIT));
+            accounts.update(users.users(), users.removed(), Call.within(LIMIT));
             return users;
         }));
     }
@@ -50,7 +50,7 @@ final class UserKeeper {
     private UserKeeper(
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
-            Function<List<GroupUser>, CompletionStage<?>> creation) {
+            Function<Kept, CompletionStage<?>> creation) {
         this.context = context;
         this.timers = timers;
         this.creation = creation;
@@ -73,8 +73,8 @@ final class UserKeeper {
     }
 
     private Behavior<Command> start() {
-        List<GroupUser> users = wanted;
-        if (!running && !users.isEmpty()) {
+        Kept users = wanted;
+        if (!running && !(users.users().isEmpty() && users.removed().isEmpty())) {
             running = true;
             context.pipeToSelf(
                     creation.apply(users),

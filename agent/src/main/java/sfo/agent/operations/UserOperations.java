@@ -43,6 +43,13 @@ public interface UserOperations {
 
     CompletionStage<Answer> addUser(Requests.NewUser user, Password password, Requests.Operator by);
 
+    /** Answers as {@link #addUser} would, but changes nothing. */
+    CompletionStage<Answer> checkUser(Requests.NewUser user);
+
+    /** Answers as {@link #changeGroups} would, but changes nothing. */
+    CompletionStage<Answer> checkGroups(
+            String group, String user, Map<String, Optional<Long>> joined, List<String> left);
+
     /** @param joined the Unix groups to add the user to, by name, each with its GID if one was specified */
     CompletionStage<Answer> changeGroups(
             String group, String user, Map<String, Optional<Long>> joined, List<String> left, Requests.Operator by);

@@ -645,6 +645,17 @@ public final class FakeOperations
     }
 
     @Override
+    public CompletionStage<Answer> checkUser(Requests.NewUser user) {
+        return CompletableFuture.completedFuture(Answer.done(""));
+    }
+
+    @Override
+    public CompletionStage<Answer> checkGroups(
+            String group, String user, Map<String, Optional<Long>> joined, List<String> left) {
+        return CompletableFuture.completedFuture(Answer.done(""));
+    }
+
+    @Override
     public CompletionStage<Answer> changeGroups(
             String group, String user, Map<String, Optional<Long>> joined, List<String> left, Requests.Operator by) {
         return act(user + " joins " + joined + " and leaves " + left, by);

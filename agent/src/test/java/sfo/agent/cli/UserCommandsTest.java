@@ -60,6 +60,15 @@ class UserCommandsTest {
     }
 
     @Test
+    void aDryRunDescribesAChangeOfGroups() {
+        FakeConsole script = FakeConsole.script();
+        assertThat(script.types(agent, "user set g1 alice --group finance --remove-group staff --dry-run"))
+                .isZero();
+        assertThat(script.out.toString()).contains("finance", "staff", "No changes were made");
+        assertThat(agent.asked).isEmpty();
+    }
+
+    @Test
     void listShowsIdsAndUsersThatWereAddedWithSmbpasswd() {
         FakeConsole script = FakeConsole.script();
         assertThat(script.types(agent, "user list g1")).isZero();

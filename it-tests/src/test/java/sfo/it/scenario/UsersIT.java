@@ -71,6 +71,58 @@ class UsersIT extends Scenario {
     }
 
     @Test
+    void aNewUserInheritsNothingFromARemovedOne() {
+        String add = "user add demo %s --password " + password(a, "secret");
+        password(b, "secret");
+        a.sh("groupadd -g 4500 family; useradd -u 4001 -G family old");
+        // An earlier release has removed this user before b was installed.
+        a.sh("groupadd -g 70000 gone; useradd -u 70000 -g gone -G family -c 'simple-failover user' gone");
+        assertThat(a.sfo.expect(2, add.formatted("gone")).out()).contains("--uid 70000");
+        cluster.awaitReady(a);
+        b.sfo.must("move demo --to b");
+        assertThat(b.sfo.expect(2, add.formatted("gone --group staff2")).out()).contains("--uid 70000");
+        cluster.awaitReady(b);
+        b.sfo.must("undo demo");
+
+        a.sfo.must(add.formatted("sam --group finance"));
+        a.sfo.must(add.formatted("old --group finance"));
+        until("b has the accounts", () -> b.sh("getent group finance || true").contains("sam,old"));
+        b.stopAgent();
+        a.sfo.must(add.formatted("brief"));
+        for (String user : List.of("sam", "old", "brief")) {
+            a.sfo.must("user remove demo " + user + " -y");
+        }
+        assertThat(a.sh("id -Gn sam; id -Gn old")).isEqualTo("sam\nold family\n");
+        b.start();
+        until("b has caught up", () -> b.sh("id -Gn sam").equals("sam\n"));
+        cluster.awaitReady(a);
+
+        cluster.failOverTo(b);
+        for (String user : List.of("sam", "Sam", "old", "brief", "brief --dry-run")) {
+            assertThat(b.sfo.expect(2, add.formatted(user)).out()).containsAnyOf("removed user", "in more than case");
+        }
+        assertThat(b.sfo.must(add.formatted("tom")).text()).contains("ID 70004");
+        b.sfo.must(add.formatted("sam --uid 70001"));
+        assertThat(b.sh("id sam")).isEqualTo("uid=70001(sam) gid=70001(sam) groups=70001(sam)\n");
+    }
+
+    @Test
+    void theNfsServerForgetsAUsersFormerGroups() {
+        a.sfo.must("user add demo alice --group staff2 --no-password");
+        a.sh("cd " + TANK + "; install -d -m 755 team; echo hello | install -m 640 -g staff2 /dev/stdin team/file");
+        a.sfo.must("share create demo team --nfs --path team --client 10.77.0.0/24 --option Manage_Gids=true");
+        StockClients clients = StockClients.of(cluster);
+        String file = "file?uid=70000&gid=70000";
+        assertThat(clients.nfsRead("team", file)).isEqualTo("hello\n");
+        a.sfo.must("user set demo alice --remove-group staff2");
+        assertThat(clients.nfsRead("team", file)).doesNotContain("hello");
+        a.sfo.must("user set demo alice --group staff2");
+        assertThat(clients.nfsRead("team", file)).isEqualTo("hello\n");
+        a.sfo.must("user remove demo alice -y");
+        assertThat(clients.nfsRead("team", file)).doesNotContain("hello");
+    }
+
+    @Test
     void importsTheExportsAndAUserOfAnotherServer() throws Exception {
         partialImportIsCountedAndCanBeCompleted();
         createdDirectoryIsWritableForGuests();

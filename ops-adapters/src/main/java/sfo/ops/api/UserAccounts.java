@@ -23,14 +23,20 @@ public interface UserAccounts {
     }
 
     /**
-     * Creates the missing users, groups and memberships. Never deletes an account or changes an ID.
+     * Creates the missing users, groups and memberships, and ends former memberships. The servers on this host apply a
+     * changed membership at once, also to open sessions. Never deletes an account or changes an ID.
      *
-     * @throws HostException if an account conflicts with an existing one, after all others were created
+     * @param removed users who only leave their former groups, if they have an account here
+     * @throws HostException if an account conflicts with an existing one, after all others were updated
      */
-    void create(List<GroupUser> users, Call call) throws HostException;
+    void update(List<GroupUser> users, List<GroupUser> removed, Call call) throws HostException;
+
+    default void create(List<GroupUser> users, Call call) throws HostException {
+        update(users, List.of(), call);
+    }
 
     /**
-     * Sets an SMB password durably, adding the user to the group's Samba database if necessary.
+     * Sets an SMB password durably, adding the user to the group's Samba database if necessary, and ends the user's sessions.
      *
      * @param state the directory of the group's servers, on a mounted volume
      */
@@ -40,7 +46,7 @@ public interface UserAccounts {
     Set<String> usersIn(Path database, String group, Path state, Call call) throws HostException;
 
     /**
-     * Copies a user's password hash and account flags from another server's {@code passdb.tdb}, durably.
+     * Copies a user's password hash and account flags from another server's {@code passdb.tdb}, durably, and ends the user's sessions.
      *
      * @param keepRid whether the user keeps the last part of its SID
      */
@@ -58,7 +64,4 @@ public interface UserAccounts {
 
     /** The users in the group's Samba database. */
     Set<String> withPassword(String group, Path state, Call call) throws HostException;
-
-    /** Makes a user's SMB clients log in again, because a session keeps the groups that it began with. */
-    default void endSessions(String group, String user, Call call) throws HostException {}
 }

@@ -79,7 +79,6 @@ import sfo.ops.share.smb.DomainMember;
 import sfo.ops.share.smb.InstalledModules;
 import sfo.ops.share.smb.PersistentHandles;
 import sfo.ops.share.smb.SmbClients;
-import sfo.ops.share.smb.SmbPasswords;
 import sfo.ops.share.smb.SmbServerAdapter;
 import sfo.ops.snapshot.HostSnapshots;
 import sfo.ops.snapshot.LinuxSnapshotAccess;
@@ -187,7 +186,7 @@ public final class LinuxHost implements Host, AutoCloseable {
         kernelNfs = new KernelNfsAdapter(exec, servers);
         kernelIscsi = new KernelIscsiAdapter(new LioModules(exec));
         domains = new DomainMember(exec, servers);
-        users = new LinuxUsers(exec, new SmbPasswords(exec, servers), restores::onStateChanged);
+        users = new LinuxUsers(exec, servers, restores::onStateChanged);
         drills = new ReplicaDrills(new ReplicaDrills.Parts(
                 exec,
                 mirror::copy,

@@ -2,14 +2,19 @@ package sfo.ops.linux;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import sfo.ops.api.Call;
 import sfo.ops.api.HostException;
 import sfo.ops.api.UserAccounts;
 import sfo.ops.exec.Exec;
+import sfo.ops.server.GroupServers;
+import sfo.ops.share.nfs.NfsGroupCache;
+import sfo.ops.share.smb.SmbClients;
 import sfo.ops.share.smb.SmbPasswords;
 import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.UnixAccounts;
@@ -19,15 +24,22 @@ final class LinuxUsers implements UserAccounts {
     /** The exit code of getent when a key is not found. */
     private static final int NOT_FOUND = 2;
 
+    /** Marks the accounts that an agent has created. Every release has used this text. */
+    private static final String COMMENT = "simple-failover user";
+
     private final Exec exec;
+    private final GroupServers servers;
     private final SmbPasswords passwords;
     private final Consumer<Path> onChanged;
+    /** The memberships that have changed, but that the running servers may not apply yet. */
+    private final Set<SmbClients.Membership> pending = new HashSet<>();
 
     /** @param onChanged called with the state directory after the databases in it have changed */
-    LinuxUsers(Exec exec, SmbPasswords passwords, Consumer<Path> onChanged) {
+    LinuxUsers(Exec exec, GroupServers servers, Consumer<Path> onChanged) {
         this.onChanged = onChanged;
         this.exec = exec;
-        this.passwords = passwords;
+        this.servers = servers;
+        this.passwords = new SmbPasswords(exec, servers);
     }
 
     @Override
@@ -35,8 +47,11 @@ final class LinuxUsers implements UserAccounts {
         return new UnixAccounts(
                 entries("passwd", namesAndIds, call).stream()
                         .filter(fields -> fields[3].matches("\\d{1,10}"))
-                        .map(fields ->
-                                new UnixAccounts.User(fields[0], Long.parseLong(fields[2]), Long.parseLong(fields[3])))
+                        .map(fields -> new UnixAccounts.User(
+                                fields[0],
+                                Long.parseLong(fields[2]),
+                                Long.parseLong(fields[3]),
+                                fields.length > 4 && fields[4].equals(COMMENT)))
                         .toList(),
                 entries("group", namesAndIds, call).stream()
                         .map(fields -> new UnixAccounts.Group(
@@ -68,8 +83,9 @@ final class LinuxUsers implements UserAccounts {
     }
 
     @Override
-    public synchronized void create(List<GroupUser> users, Call call) throws HostException {
-        UnixAccounts present = lookUp(users, call);
+    public synchronized void update(List<GroupUser> users, List<GroupUser> removed, Call call) throws HostException {
+        UnixAccounts present =
+                lookUp(Stream.concat(users.stream(), removed.stream()).toList(), call);
         List<String> failures = new ArrayList<>();
         for (GroupUser user : users) {
             List<String> conflicts = present.conflicts(user);
@@ -81,6 +97,23 @@ final class LinuxUsers implements UserAccounts {
                     failures.add(String.valueOf(e.getMessage()));
                 }
             }
+        }
+        for (GroupUser user : removed) {
+            if (present.user(user.name())
+                            .filter(account -> account.uid() == user.uid())
+                            .isPresent()
+                    && user.formerGroups().stream().anyMatch(group -> present.isMember(user.name(), group))) {
+                try {
+                    leaveFormerGroups(user, lookUp(List.of(user), call), call);
+                } catch (HostException e) {
+                    failures.add(String.valueOf(e.getMessage()));
+                }
+            }
+        }
+        if (!pending.isEmpty()) {
+            new SmbClients(exec, servers).apply(pending, call);
+            NfsGroupCache.purge(exec, servers, call);
+            pending.clear();
         }
         if (!failures.isEmpty()) {
             throw new HostException(String.join("; ", failures));
@@ -107,7 +140,7 @@ final class LinuxUsers implements UserAccounts {
                     "--shell",
                     "/usr/sbin/nologin",
                     "--comment",
-                    "simple-failover user",
+                    COMMENT,
                     "--uid",
                     Long.toString(user.uid()),
                     "--gid",
@@ -117,11 +150,17 @@ final class LinuxUsers implements UserAccounts {
         for (String group : user.supplementaryGroups()) {
             if (!present.isMember(user.name(), group)) {
                 exec.need(call, "gpasswd", "--add", user.name(), group);
+                pending.add(new SmbClients.Membership(user.name(), group, true));
             }
         }
+        leaveFormerGroups(user, present, call);
+    }
+
+    private void leaveFormerGroups(GroupUser user, UnixAccounts present, Call call) throws HostException {
         for (String group : user.formerGroups()) {
             if (present.isMember(user.name(), group)) {
                 exec.need(call, "gpasswd", "--delete", user.name(), group);
+                pending.add(new SmbClients.Membership(user.name(), group, false));
             }
         }
     }
@@ -159,10 +198,5 @@ final class LinuxUsers implements UserAccounts {
     @Override
     public Set<String> withPassword(String group, Path state, Call call) throws HostException {
         return passwords.users(group, state, call);
-    }
-
-    @Override
-    public void endSessions(String group, String user, Call call) throws HostException {
-        passwords.endSessions(group, user, call);
     }
 }

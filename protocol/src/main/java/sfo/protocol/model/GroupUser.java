@@ -5,6 +5,9 @@ import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
@@ -14,6 +17,7 @@ import java.util.regex.Pattern;
  * @param primaryGroup one of {@code groups}
  * @param groups the ID of each Unix group of the user, by name
  * @param formerGroups the Unix groups that the user was taken out of; members remove these memberships and no others
+ * @param adoptedGroups those of {@code groups} that the Unix account had before it became a user, and keeps afterwards
  */
 public record GroupUser(
         String name,
@@ -22,7 +26,10 @@ public record GroupUser(
         Map<String, Long> groups,
 
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
-        List<String> formerGroups) {
+        List<String> formerGroups,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<String> adoptedGroups) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_.-]{0,31}");
     private static final long NOBODY = 65_534;
 
@@ -36,6 +43,11 @@ public record GroupUser(
         }
     }
 
+    /** A user who got all of its Unix groups from the agent. */
+    public GroupUser(String name, long uid, String primaryGroup, Map<String, Long> groups, List<String> formerGroups) {
+        this(name, uid, primaryGroup, groups, formerGroups, List.of());
+    }
+
     /** @throws Invalid unless {@code value} can be the name of a Unix user or group */
     public static String name(String what, String value) {
         if (!NAME.matcher(value).matches()) {
@@ -44,8 +56,12 @@ public record GroupUser(
         return value;
     }
 
+    public static boolean isId(long id) {
+        return id >= 1 && id != NOBODY && id != NOBODY + 1 && id <= Integer.MAX_VALUE;
+    }
+
     private static void id(String what, long id) {
-        if (id < 1 || id == NOBODY || id == NOBODY + 1 || id > Integer.MAX_VALUE) {
+        if (!isId(id)) {
             throw new Invalid(
                     what, id, "1 to " + Integer.MAX_VALUE + ", except 65534 and 65535; root and nobody cannot be used");
         }
@@ -54,6 +70,21 @@ public record GroupUser(
     /** The ID of the primary group. */
     public long gid() {
         return groups.getOrDefault(primaryGroup, NOBODY);
+    }
+
+    /** The user after leaving every Unix group that the agent gave it, except the primary one. */
+    public GroupUser withoutGivenGroups() {
+        Map<String, Long> kept = new TreeMap<>(groups);
+        Set<String> former = new TreeSet<>(formerGroups);
+        supplementaryGroups().stream()
+                .filter(group -> !adoptedGroups.contains(group))
+                .forEach(former::add);
+        kept.keySet().removeAll(former);
+        return new GroupUser(name, uid, primaryGroup, kept, List.copyOf(former), adoptedGroups);
+    }
+
+    public GroupUser withFormerGroups(List<String> changed) {
+        return new GroupUser(name, uid, primaryGroup, groups, changed, adoptedGroups);
     }
 
     /** The other groups, sorted. */

@@ -7,8 +7,12 @@ import java.util.TreeMap;
 
 /** Entries of a host's user and group databases. */
 public record UnixAccounts(List<User> users, List<Group> groups) {
-    /** A line of passwd(5). */
-    public record User(String name, long uid, long gid) {}
+    /**
+     * A line of passwd(5).
+     *
+     * @param createdByAgent whether an agent of any release created the account for a group's user
+     */
+    public record User(String name, long uid, long gid, boolean createdByAgent) {}
 
     /** A line of group(5). */
     public record Group(String name, long gid, List<String> members) {}

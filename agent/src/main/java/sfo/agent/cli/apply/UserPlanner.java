@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import sfo.agent.cli.apply.ApplyPlan.Action;
+import sfo.agent.rules.definition.RemovedUsers;
 import sfo.agent.rules.definition.UserRules;
 import sfo.config.load.Section;
 import sfo.protocol.model.GroupUser;
@@ -31,6 +32,13 @@ record UserPlanner(ApplyPlan plan) {
         plan.ifValid(
                 object,
                 () -> existing.ifPresentOrElse(user -> change(object, user, uid, groups), () -> {
+                    RemovedUsers.named(List.of(plan.draft), name)
+                            .filter(removed -> uid.isEmpty())
+                            .reduce((earlier, later) -> later)
+                            .ifPresent(removed -> object.problem(
+                                    "name",
+                                    "another name, because a removed user had this one. If this is the same person, add: uid = "
+                                            + removed.uid()));
                     // The ID is a placeholder for planning. The agent chooses the real one.
                     long id = uid.orElse(Integer.MAX_VALUE);
                     if (plan.faulty.isEmpty()) {

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -24,6 +25,7 @@ import sfo.agent.operations.UserOperations.Password;
 import sfo.agent.operations.UserOperations.UserView;
 import sfo.agent.rules.definition.UserRules;
 import sfo.protocol.control.Answer;
+import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.Invalid;
@@ -66,6 +68,11 @@ final class UserCommands extends CommandGroup {
             }
             return DryRun.of(this, group, plan);
         }
+
+        final Answer preview(CompletionStage<Answer> check, String plan) {
+            Answer checked = session().await(check);
+            return checked.exit() == ExitCode.DONE ? DryRun.of(this, group, plan + checked.text()) : checked;
+        }
     }
 
     private static Map<String, Optional<Long>> unixGroups(List<String> values) {
@@ -87,7 +94,7 @@ final class UserCommands extends CommandGroup {
             description = {
                 "Add a user.",
                 "Every member gets a Unix account without a shell. An account that already exists on this appliance keeps its"
-                        + " IDs and groups."
+                        + " IDs and groups. The name of a removed user is refused, unless --uid gives that user's ID."
             },
             footer = {
                 "",
@@ -158,10 +165,10 @@ final class UserCommands extends CommandGroup {
             if (dryRun.on) {
                 UserRules.needUnused(known(group), name);
                 password.checkIfGiven(session(), name);
-                return DryRun.of(
-                        this,
-                        group,
+                return preview(
+                        operations().users().checkUser(user),
                         "Add user " + name + " to group " + group
+                                + (groups.isEmpty() ? "" : " and to the Unix groups " + String.join(", ", groups))
                                 + ". Every member gets a Unix account without a shell, unless it has one of that name.");
             }
             return session().await(operations().users().addUser(user, secret(), operator()));
@@ -170,7 +177,7 @@ final class UserCommands extends CommandGroup {
 
     @Command(
             name = "passwd",
-            description = "Set a user's SMB password.",
+            description = "Set a user's SMB password, and end its SMB sessions.",
             footer = {"", "Example: sfo user passwd g1 alice"})
     static final class Passwd extends OnUser {
         @Mixin
@@ -184,7 +191,7 @@ final class UserCommands extends CommandGroup {
             validate();
             if (dryRun.on) {
                 password.checkIfGiven(session(), name);
-                return preview("Set the SMB password of user " + name + ".");
+                return preview("Set the SMB password of user " + name + ", and end its SMB sessions.");
             }
             return session()
                     .await(operations().users().setPassword(group, name, password.read(session(), name), operator()));
@@ -193,9 +200,12 @@ final class UserCommands extends CommandGroup {
 
     @Command(
             name = "set",
-            description = "Change a user's Unix groups on every member.",
+            description = "Change a user's Unix groups on every member. Its SMB clients reconnect.",
             footer = {"", "Example: sfo user set g1 alice --group finance --remove-group staff"})
     static final class SetVerb extends OnUser {
+        @Mixin
+        DryRun dryRun = new DryRun();
+
         @Option(
                 names = "--group",
                 paramLabel = "NAME[:ID]",
@@ -215,6 +225,19 @@ final class UserCommands extends CommandGroup {
             validate();
             if (joined.isEmpty() && left.isEmpty()) {
                 throw new Session.Usage("nothing to change: expected --group or --remove-group");
+            }
+            if (dryRun.on) {
+                return preview(
+                        operations().users().checkGroups(group, name, unixGroups(joined), left),
+                        (joined.isEmpty()
+                                        ? ""
+                                        : "Add user " + name + " to the Unix groups " + String.join(", ", joined)
+                                                + ". ")
+                                + (left.isEmpty()
+                                        ? ""
+                                        : "Remove user " + name + " from the Unix groups " + String.join(", ", left)
+                                                + ". ")
+                                + "Its SMB clients reconnect.");
             }
             return session()
                     .await(operations().users().changeGroups(group, name, unixGroups(joined), left, operator()));
@@ -259,7 +282,8 @@ final class UserCommands extends CommandGroup {
 
     @Command(
             name = "remove",
-            description = "Remove a user and end its SMB sessions. Its files and its Unix accounts are kept.",
+            description =
+                    "Remove a user, end its SMB sessions and take it out of the Unix groups that it was given. Its files and its Unix accounts are kept.",
             footer = {"", "Example: sfo user remove g1 alice"})
     static final class Remove extends OnUser {
         @Mixin

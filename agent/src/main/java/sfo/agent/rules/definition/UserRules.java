@@ -9,6 +9,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import sfo.protocol.control.Requests;
 import sfo.protocol.model.GroupDefinition;
@@ -31,43 +33,94 @@ public final class UserRules {
     /** The ID of the group {@code users} on every common distribution. */
     private static final long USERS = 100;
 
+    /** The Unix group that owns the files of shares with rights. Its members could bypass those rights. */
+    private static final String SHARES_GROUP = Permissions.OWN_ACCOUNT.name();
+
+    private static final long SHARES_GID = Permissions.OWN_ACCOUNT.gid();
+
+    /**
+     * The accounts that an appliance maintains.
+     *
+     * @param removed the removed users, whose accounts only have to leave their former groups
+     */
+    public record Kept(List<GroupUser> users, List<GroupUser> removed) {}
+
     private UserRules() {}
 
     /**
      * Builds the new user. If the account already exists on this appliance or in another failover group, it keeps its
-     * IDs and its non-system Unix groups.
+     * IDs and its non-system Unix groups. The account of a removed user is reused only if its ID is given.
      *
-     * @param known the users of all groups that this appliance knows
+     * @param known all groups that this appliance knows
      */
     public static GroupUser made(
-            GroupDefinition group, Requests.NewUser asked, UnixAccounts here, List<GroupUser> known) {
+            GroupDefinition group, Requests.NewUser asked, UnixAccounts here, List<GroupDefinition> known) {
         String name = GroupUser.name("user", asked.name());
         needUnused(group, name);
-        Optional<GroupUser> existing = known.stream()
-                .filter(user -> user.name().equals(name))
+        needUnreserved("user", name, asked.uid());
+        // Samba would log the user on as the other account.
+        Stream.concat(
+                        here.users().stream().map(UnixAccounts.User::name),
+                        everyone(known).stream().map(GroupUser::name))
+                .filter(other -> other.equalsIgnoreCase(name)
+                        && !other.equals(name)
+                        && here.user(name).isEmpty())
                 .findFirst()
-                .or(() -> here.user(name).map(user -> adopted(user, here)));
+                .ifPresent(other -> {
+                    throw new Invalid(
+                            "user", name, "a name that differs from the account " + other + " in more than case");
+                });
+        Optional<GroupUser> current = known.stream()
+                .flatMap(other -> other.users().stream())
+                .filter(user -> user.name().equals(name))
+                .findFirst();
+        Optional<GroupUser> existing = current.or(() -> here.user(name).map(user -> adopted(user, here)));
+        Optional<GroupUser> restored = RemovedUsers.restored(group, asked, existing, current.isPresent(), here, known);
         if (existing.isPresent()
                 && asked.uid().filter(uid -> uid != existing.get().uid()).isPresent()) {
             throw new Invalid(
                     "--uid", asked.uid().get(), existing.get().uid() + ", the ID that user " + name + " already has");
         }
-        GroupUser user = existing.orElseGet(() -> {
-            long uid = asked.uid().orElseGet(() -> unusedId(here, known));
+        List<GroupUser> all = everyone(known);
+        GroupUser user = current.or(() -> restored).or(() -> existing).orElseGet(() -> {
+            long uid = asked.uid().orElseGet(() -> unusedId(here, all));
             return new GroupUser(
-                    name, uid, name, Map.of(name, gid(name, here, known).orElse(uid)), List.of());
+                    name, uid, name, Map.of(name, gid(name, here, all).orElse(uid)), List.of());
         });
-        return withGroups(user, asked.groups(), List.of(), here, known);
+        needUnreserved("user", name, Optional.of(user.uid()));
+        needUnreserved("Unix group", user.primaryGroup(), Optional.of(user.gid()));
+        return withGroups(user, asked.groups(), List.of(), here, all);
+    }
+
+    /** The current and the removed users, in this order. */
+    public static List<GroupUser> everyone(List<GroupDefinition> groups) {
+        return Stream.concat(
+                        groups.stream().flatMap(group -> group.users().stream()),
+                        groups.stream().flatMap(group -> group.removedUsers().stream()))
+                .toList();
+    }
+
+    private static void needUnreserved(String what, String name, Optional<Long> id) {
+        if (name.equalsIgnoreCase(SHARES_GROUP)) {
+            throw new Invalid(what, name, "another name; this one is reserved for the files of shares");
+        }
+        if (id.equals(Optional.of(SHARES_GID))) {
+            throw new Invalid(
+                    "ID of " + what + " " + name, SHARES_GID, "another ID; this one is reserved for " + SHARES_GROUP);
+        }
     }
 
     private static GroupUser adopted(UnixAccounts.User user, UnixAccounts here) {
         String primary = here.group(user.gid()).map(UnixAccounts.Group::name).orElse(user.name());
         Map<String, Long> groups = new TreeMap<>(Map.of(primary, user.gid()));
         here.groups().stream()
-                .filter(group -> group.members().contains(user.name()))
-                .filter(group -> group.gid() >= FIRST_ORDINARY_ID || group.gid() == USERS)
+                .filter(group -> group.members().contains(user.name()) && group.gid() != SHARES_GID)
+                .filter(group -> group.gid() >= FIRST_ORDINARY_ID || group.gid() == USERS || user.createdByAgent())
                 .forEach(group -> groups.put(group.name(), group.gid()));
-        return new GroupUser(user.name(), user.uid(), primary, groups, List.of());
+        List<String> own = groups.keySet().stream()
+                .filter(group -> !user.createdByAgent() && !group.equals(primary))
+                .toList();
+        return new GroupUser(user.name(), user.uid(), primary, groups, List.of(), own);
     }
 
     /** @param joined Unix groups by name, each with its ID if one was specified */
@@ -101,9 +154,12 @@ public final class UserRules {
                 throw new Invalid(
                         "ID of Unix group " + name, given.get(), existing.get() + ", the ID that it already has");
             }
+            needUnreserved("Unix group", name, existing.or(() -> given));
             groups.put(name, existing.or(() -> given).orElseGet(() -> unusedId(here, all)));
         });
-        return new GroupUser(user.name(), user.uid(), user.primaryGroup(), groups, List.copyOf(former));
+        List<String> adopted =
+                user.adoptedGroups().stream().filter(groups::containsKey).toList();
+        return new GroupUser(user.name(), user.uid(), user.primaryGroup(), groups, List.copyOf(former), adopted);
     }
 
     private static Optional<Long> gid(String name, UnixAccounts here, List<GroupUser> known) {
@@ -157,13 +213,35 @@ public final class UserRules {
     }
 
     public static GroupDefinition replacing(GroupDefinition group, GroupUser changed) {
-        return ShareLimits.sendable(group.withUsers(Stream.concat(others(group, changed.name()), Stream.of(changed))
-                .sorted(Comparator.comparing(GroupUser::name))
-                .toList()));
+        return ShareLimits.sendable(group.withUsers(
+                Stream.concat(others(group, changed.name()), Stream.of(changed))
+                        .sorted(Comparator.comparing(GroupUser::name))
+                        .toList(),
+                otherRemoved(group, changed).toList()));
     }
 
-    public static GroupDefinition without(GroupDefinition group, String name) {
-        return group.withUsers(others(group, name).toList());
+    /** @param record what to remember of the user; see {@link #toRemember} */
+    public static GroupDefinition without(GroupDefinition group, String name, Optional<GroupUser> record) {
+        return group.withUsers(
+                others(group, name).toList(),
+                record.map(user -> Stream.concat(otherRemoved(group, user), Stream.of(user))
+                                .toList())
+                        .orElse(group.removedUsers()));
+    }
+
+    /** The user, or else the Unix account of a user who was added with smbpasswd. Root and nobody cannot be users. */
+    public static Optional<GroupUser> toRemember(GroupDefinition group, String name, UnixAccounts here) {
+        return group.users().stream()
+                .filter(user -> user.name().equals(name))
+                .findFirst()
+                .or(() -> here.user(name)
+                        .filter(user -> GroupUser.isId(user.uid()) && GroupUser.isId(user.gid()))
+                        .map(user -> adopted(user, here)));
+    }
+
+    private static Stream<GroupUser> otherRemoved(GroupDefinition group, GroupUser user) {
+        return group.removedUsers().stream()
+                .filter(other -> !other.name().equals(user.name()) || other.uid() != user.uid());
     }
 
     private static Stream<GroupUser> others(GroupDefinition group, String name) {
@@ -180,13 +258,43 @@ public final class UserRules {
                         "a user of group " + group.name() + "; to list them, run: sfo user list " + group.name()));
     }
 
-    /** The users of all groups of which {@code self} is a member. That appliance maintains their accounts. */
-    public static List<GroupUser> kept(String self, Collection<GroupDefinition> groups) {
-        return groups.stream()
+    /**
+     * The accounts of all groups of which {@code self} is a member. These groups share one account for each name, so it
+     * stays in a Unix group while any of them grants that.
+     */
+    public static Kept kept(String self, Collection<GroupDefinition> groups) {
+        List<GroupDefinition> own = groups.stream()
                 .filter(group -> group.members().contains(self))
                 .sorted(Comparator.comparing(GroupDefinition::name))
+                .toList();
+        List<GroupUser> users = own.stream()
                 .flatMap(group -> Permissions.accounts(group).stream())
-                .distinct()
+                .toList();
+        Set<List<String>> granted = users.stream()
+                .flatMap(user -> user.groups().keySet().stream().map(group -> List.of(user.name(), group)))
+                .collect(Collectors.toSet());
+        UnaryOperator<GroupUser> agreed = user -> user.withFormerGroups(user.formerGroups().stream()
+                .filter(group -> !granted.contains(List.of(user.name(), group)))
+                .toList());
+        return new Kept(
+                users.stream().map(agreed).distinct().toList(),
+                own.stream()
+                        .flatMap(group -> group.removedUsers().stream())
+                        .map(GroupUser::withoutGivenGroups)
+                        .map(agreed)
+                        .filter(user -> !user.formerGroups().isEmpty())
+                        .toList());
+    }
+
+    /** The commands that end the memberships which other failover groups still grant to the user. */
+    public static List<String> toLeaveElsewhere(
+            String group, String name, List<String> left, List<GroupDefinition> known) {
+        return known.stream()
+                .filter(other -> !other.name().equals(group))
+                .flatMap(other -> other.users().stream()
+                        .filter(user -> user.name().equals(name))
+                        .flatMap(user -> user.supplementaryGroups().stream().filter(left::contains))
+                        .map(unix -> "sfo user set " + other.name() + " " + name + " --remove-group " + unix))
                 .toList();
     }
 }

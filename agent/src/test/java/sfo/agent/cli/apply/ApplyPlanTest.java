@@ -116,6 +116,18 @@ class ApplyPlanTest {
     }
 
     @Test
+    void aRemovedUserReturnsOnlyWithItsId() throws IOException {
+        GroupDefinition group = apply(FULL);
+        groups = List.of(group.withUsers(List.of(), group.users()));
+
+        assertThat(problems(BARE + "users = [ { name = alice } ]"))
+                .singleElement()
+                .asString()
+                .contains("uid = 70001");
+        assertThat(plan(FULL).steps()).hasSize(1);
+    }
+
+    @Test
     void reportsEveryProblemWithItsLine() {
         assertThat(problems(BARE + """
                 lease = 1

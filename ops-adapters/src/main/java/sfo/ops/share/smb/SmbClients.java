@@ -11,6 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import sfo.ops.api.Call;
@@ -40,6 +42,17 @@ public final class SmbClients {
 
     /** A user's login on the connection that the process {@code pid} serves, and the shares that it is connected to. */
     record Session(long pid, long uid, String address, Set<String> shares) {}
+
+    /** A local user has joined or left a Unix group. */
+    public record Membership(String user, String group, boolean joined) {
+        /** Whether the user may have lost a right, on a server with this configuration. */
+        boolean restricts(String config) {
+            return !joined
+                    || Pattern.compile("(?im)^\\s*(invalid users|read list) =.*" + Pattern.quote(group))
+                            .matcher(config)
+                            .find();
+        }
+    }
 
     private final Exec exec;
     private final GroupServers servers;
@@ -97,18 +110,70 @@ public final class SmbClients {
                 .toList();
     }
 
-    /** Ends the sessions of a local user. Its clients log in again if they still can. */
-    void disconnectUser(String group, String user, Call call) throws HostException {
-        Server server = servers.server(group, "smb");
-        if (!servers.processes(server).isEmpty()) {
-            List<Long> pids = new ArrayList<>();
+    /** Ends these users' sessions on every server of this host, because a session keeps the groups that it began with. */
+    public void apply(Set<Membership> changes, Call call) throws HostException {
+        for (Server server : servers.all("smb")) {
+            String config = RunFiles.read(server.file("smb.conf"));
+            Map<Boolean, Set<String>> restricted = changes.stream()
+                    .collect(Collectors.partitioningBy(
+                            change -> change.restricts(config),
+                            Collectors.mapping(Membership::user, Collectors.toSet())));
+            revoke(server, processesOf(server, restricted.getOrDefault(true, Set.of()), call), call);
+            disconnect(server, processesOf(server, restricted.getOrDefault(false, Set.of()), call), call);
+        }
+    }
+
+    /** The IDs of the processes that serve these local users. */
+    List<Long> processesOf(Server server, Set<String> users, Call call) throws HostException {
+        List<Long> pids = new ArrayList<>();
+        if (!users.isEmpty() && !servers.processes(server).isEmpty()) {
             for (JsonNode session : status(server, call, "--processes").path("sessions")) {
-                if (session.path("username").asText().equals(user)) {
+                if (users.contains(session.path("username").asText())) {
                     pids.add(pid(session));
                 }
             }
-            disconnect(server, pids, call);
         }
+        return pids;
+    }
+
+    /**
+     * Disconnects the clients, and closes their files. After {@link #disconnect}, a client can reclaim its durable and
+     * persistent handles, with the access that it had when it opened them.
+     */
+    void revoke(Server server, List<Long> pids, Call call) throws HostException {
+        List<ProcessHandle> processes = processes(server, pids);
+        String conf = server.file("smb.conf").toString();
+        try {
+            for (ProcessHandle process : processes) {
+                Exec.Output closed =
+                        exec.run(call, "smbcontrol", "-s", conf, Long.toString(process.pid()), "close-share", "*");
+                if (!closed.ok() && process.isAlive()) {
+                    throw new HostException("cannot close the files of SMB process " + process.pid() + ": "
+                            + closed.err().strip());
+                }
+            }
+            Call wait = call.atMost(EXIT);
+            POLL.within(wait, () -> processes.isEmpty() || !hasShares(server, pids, call));
+        } finally {
+            // A process that ends by itself keeps the durable handles that its client has opened meanwhile.
+            processes.forEach(ProcessHandle::destroyForcibly);
+        }
+        awaitExit(processes, call.atMost(EXIT));
+    }
+
+    private boolean hasShares(Server server, List<Long> pids, Call call) throws HostException {
+        for (JsonNode tree : status(server, call, "--shares").path("tcons")) {
+            if (pids.contains(pid(tree))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private List<ProcessHandle> processes(Server server, List<Long> pids) throws HostException {
+        return servers.processes(server).stream()
+                .filter(process -> pids.contains(process.pid()))
+                .toList();
     }
 
     /**
@@ -116,9 +181,7 @@ public final class SmbClients {
      * Linux 6.1 client does not reconnect to it, and the smbd process would keep the share's old settings.
      */
     void disconnect(Server server, List<Long> pids, Call call) throws HostException {
-        List<ProcessHandle> processes = servers.processes(server).stream()
-                .filter(process -> pids.contains(process.pid()))
-                .toList();
+        List<ProcessHandle> processes = processes(server, pids);
         if (!processes.isEmpty() && Preload.DRAIN_CLIENTS.isLoadedIn(servers, server)) {
             signal(processes.stream().map(ProcessHandle::pid).toList(), call);
             awaitExit(processes, call.atMost(DRAIN));

@@ -27,24 +27,56 @@ public final class SmbPasswords {
 
     private final Exec exec;
     private final GroupServers servers;
+    private final SmbClients clients;
 
     public SmbPasswords(Exec exec, GroupServers servers) {
         this.exec = exec;
         this.servers = servers;
+        this.clients = new SmbClients(exec, servers);
     }
 
-    /** Sets a user's password. It is passed on standard input, so that it does not appear in the process list. */
+    /**
+     * Sets a user's password, and ends its sessions. The password is passed on standard input, so that it does not appear
+     * in the process list.
+     */
     public void set(String group, Path state, String user, String password, Call call) throws HostException {
-        run(group, state, password + "\n" + password + "\n", call, "smbpasswd", "-c", "-s", "-a", user);
+        String twice = password + "\n" + password + "\n";
+        if (users(group, state, call).contains(user)) {
+            run(group, state, twice, call, "smbpasswd", "-c", "-s", "-a", user);
+        } else {
+            run(
+                    group,
+                    state,
+                    twice,
+                    call,
+                    "pdbedit",
+                    "-s",
+                    "--create",
+                    "--password-from-stdin",
+                    "--user=" + user,
+                    "-U",
+                    rid(user, call));
+        }
         exec.need(call, "sync", "--file-system", state.toString());
+        disconnect(group, user, call);
+    }
+
+    /**
+     * The last part of a new user's SID, derived from its Unix ID as Samba does for an import. Samba's own counter would
+     * reach the numbers that imported users have brought along, which Windows ACLs still name after their removal.
+     */
+    private String rid(String user, Call call) throws HostException {
+        long uid = Long.parseLong(exec.need(call, "id", "--user", "--", user).strip());
+        return Long.toString(2 * uid + 1000);
     }
 
     public void remove(String group, Path state, String user, Call call) throws HostException {
         if (users(group, state, call).contains(user)) {
             run(group, state, "", call, "pdbedit", "-s", "--delete", "--user=" + user);
             exec.need(call, "sync", "--file-system", state.toString());
-            endSessions(group, user, call);
         }
+        Server server = servers.server(group, "smb");
+        clients.revoke(server, clients.processesOf(server, Set.of(user), call), call);
     }
 
     public Set<String> users(String group, Path state, Call call) throws HostException {
@@ -74,6 +106,7 @@ public final class SmbPasswords {
             run(group, state, "", call, "pdbedit", "-s", "--modify", "--user=" + user, "-U", sid.get());
         }
         exec.need(call, "sync", "--file-system", state.toString());
+        disconnect(group, user, call);
     }
 
     private String unusedSid(Path database, String group, Path state, String user, Call call) throws HostException {
@@ -152,8 +185,10 @@ public final class SmbPasswords {
                 .collect(Collectors.toSet());
     }
 
-    public void endSessions(String group, String user, Call call) throws HostException {
-        new SmbClients(exec, servers).disconnectUser(group, user, call);
+    /** Only a client that knows the current password can log on again and reclaim its handles. */
+    private void disconnect(String group, String user, Call call) throws HostException {
+        Server server = servers.server(group, "smb");
+        clients.disconnect(server, clients.processesOf(server, Set.of(user), call), call);
     }
 
     /**

@@ -11,7 +11,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import sfo.ops.Samples;
 import sfo.ops.Sandbox;
@@ -36,6 +38,7 @@ class PersistentHandlesTest extends Sandbox {
     private static final int SHARE_NOTHING = 0;
     private static final int SHARE_ALL = 7;
     private static final int PERSISTENT = 2;
+    private static final byte BATCH_OPLOCK = 9;
 
     private final ServerHost host = new ServerHost(this, "smbd");
     private List<String> zfs = List.of();
@@ -95,6 +98,31 @@ class PersistentHandlesTest extends Sandbox {
         adapter("a").apply(on, call());
 
         assertThat(open(connect("one"), "exclusive").getInt(8)).isZero();
+    }
+
+    /** A reclaimed handle keeps the access with which it was opened. Ordinary shares have durable handles. */
+    @ParameterizedTest
+    @CsvSource({"no, true", "no, false", "yes, true", "yes, false"})
+    void aUserKeepsItsHandlesWhenItJoinsAUnixGroupButNotWhenItLeavesOne(String continuous, boolean joined)
+            throws Exception {
+        assumeThat(continuous.equals("no") || PersistentHandles.lacks().isEmpty())
+                .isTrue();
+        host.createFiles();
+        adapter("a")
+                .apply(
+                        host.smbServer(
+                                Samples.guestShare("one", 1, "one", Map.of(ContinuousShares.OPTION, continuous))),
+                        call());
+        host.open();
+        ByteBuffer request = request(1).putInt(24 + 4, continuous.equals("yes") ? PERSISTENT : 0);
+        ByteBuffer handle = handle(create(connect("one"), "file", SHARE_NOTHING, BATCH_OPLOCK, request));
+
+        new SmbClients(EXEC, host.servers("a"))
+                .apply(Set.of(new SmbClients.Membership("nobody", "staff", joined)), call());
+
+        ByteBuffer reclaim = reclaim(handle, 1).putInt(24 + 32, continuous.equals("yes") ? PERSISTENT : 0);
+        assertThat(create(connect("one"), "file", SHARE_NOTHING, reclaim).getInt(8))
+                .isEqualTo(joined ? 0 : Smb2.NOT_FOUND);
     }
 
     private SmbServerAdapter adapter(String appliance) {
@@ -165,10 +193,16 @@ class PersistentHandlesTest extends Sandbox {
 
     /** Opens or creates a file for reading and writing (MS-SMB2 2.2.13). */
     private static ByteBuffer create(Smb2 client, String name, int sharing, ByteBuffer context) throws IOException {
+        return create(client, name, sharing, (byte) 0, context);
+    }
+
+    private static ByteBuffer create(Smb2 client, String name, int sharing, byte oplock, ByteBuffer context)
+            throws IOException {
         byte[] path = name.getBytes(StandardCharsets.UTF_16LE);
         int at = 56 + 32;
         int size = context.capacity();
-        ByteBuffer create = buffer(at + size).putShort(0, (short) 57).putInt(4, 2);
+        ByteBuffer create =
+                buffer(at + size).putShort(0, (short) 57).put(3, oplock).putInt(4, 2);
         create.putInt(24, 0x12019f).putInt(32, sharing).putInt(36, 3);
         create.putShort(44, (short) (64 + 56)).putShort(46, (short) path.length).put(56, path);
         create.putInt(48, size == 0 ? 0 : 64 + at).putInt(52, size).put(at, context, 0, size);

@@ -13,9 +13,9 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +24,7 @@ import sfo.agent.operations.UserOperations;
 import sfo.agent.operations.UserOperations.Password;
 import sfo.agent.operations.UserOperations.UserView;
 import sfo.agent.operations.local.access.GroupAccess;
+import sfo.agent.rules.definition.RemovedUsers;
 import sfo.agent.rules.definition.UserRules;
 import sfo.agent.rules.readiness.Prerequisites;
 import sfo.agent.rules.saga.Planner;
@@ -34,6 +35,8 @@ import sfo.protocol.control.Answer;
 import sfo.protocol.control.ExitCode;
 import sfo.protocol.control.Requests;
 import sfo.protocol.control.Requests.Operator;
+import sfo.protocol.control.Views.SurveyView;
+import sfo.protocol.model.Feature;
 import sfo.protocol.model.GroupDefinition;
 import sfo.protocol.model.GroupUser;
 import sfo.protocol.model.Reason;
@@ -48,6 +51,16 @@ public final class LocalUsers implements UserOperations {
     /** Blocking work on the host. */
     private interface HostWork<T> {
         T run(UserAccounts accounts, Call call) throws HostException;
+    }
+
+    /** A step that needs this appliance's accounts, and all groups that it knows. */
+    private interface Decision {
+        CompletionStage<Answer> run(GroupDefinition now, UnixAccounts here, List<GroupDefinition> known);
+    }
+
+    /** What follows once the user's new state has been checked. */
+    private interface Next {
+        CompletionStage<Answer> run(GroupDefinition now, GroupUser user);
     }
 
     private final GroupsPart part;
@@ -85,33 +98,82 @@ public final class LocalUsers implements UserOperations {
 
     @Override
     public CompletionStage<Answer> addUser(Requests.NewUser asked, Password password, Operator by) {
-        Set<String> keys = new TreeSet<>(asked.groups().keySet());
-        keys.add(asked.name());
-        return onActive(
-                asked.group(),
-                now -> decide(keys, (here, known) -> UserRules.made(now, asked, here, known))
-                        .thenCompose(user -> prepareCopy(now, user, password))
-                        .thenCompose(user -> define(
-                                now,
-                                user,
+        return ifAddable(
+                asked,
+                (now, user) -> prepareCopy(now, user, password)
+                        .thenCompose(prepared -> access.change(
+                                now.name(),
                                 d -> UserRules.with(d, user),
                                 "user " + user.name() + " was added with ID " + user.uid(),
-                                password,
-                                by)));
+                                by))
+                        .thenCompose(answer -> setUp(now, user, password, answer)));
+    }
+
+    @Override
+    public CompletionStage<Answer> checkUser(Requests.NewUser asked) {
+        return ifAddable(asked, (now, user) -> completedFuture(Answer.done("")));
+    }
+
+    private CompletionStage<Answer> ifAddable(Requests.NewUser asked, Next next) {
+        Set<String> keys = new TreeSet<>(asked.groups().keySet());
+        keys.add(asked.name());
+        return withAccounts(asked.group(), keys, (now, here, known) -> {
+            GroupUser user = UserRules.made(now, asked, here, known);
+            boolean isNew = here.user(user.name()).isEmpty()
+                    && UserRules.everyone(known).stream()
+                            .noneMatch(other -> other.name().equals(user.name()) && other.uid() == user.uid());
+            Consumer<List<SurveyView>> check = surveys -> RemovedUsers.needAbsent(now, user, asked, known, surveys);
+            return ifMembersAgree(now, user, isNew ? check : surveys -> {}, next);
+        });
     }
 
     @Override
     public CompletionStage<Answer> changeGroups(
             String group, String name, Map<String, Optional<Long>> joined, List<String> left, Operator by) {
-        String done = "the groups of user " + name + " were changed";
-        return onActive(
+        return ifChangeable(
                 group,
-                now -> decide(
-                                joined.keySet(),
-                                (here, known) ->
-                                        UserRules.withGroups(UserRules.need(now, name), joined, left, here, known))
-                        .thenCompose(user ->
-                                define(now, user, d -> UserRules.replacing(d, user), done, new Password.None(), by)));
+                name,
+                joined,
+                left,
+                (now, user) -> stillGranted(group, name, left)
+                        .thenCompose(remark -> access.change(
+                                group,
+                                d -> UserRules.replacing(d, user),
+                                "the groups of user " + name + " were changed" + (remark.isEmpty() ? "" : "." + remark),
+                                by))
+                        .thenCompose(answer -> updateAccount(name, answer)));
+    }
+
+    @Override
+    public CompletionStage<Answer> checkGroups(
+            String group, String name, Map<String, Optional<Long>> joined, List<String> left) {
+        return ifChangeable(
+                group,
+                name,
+                joined,
+                left,
+                (now, user) -> stillGranted(group, name, left).thenApply(Answer::done));
+    }
+
+    private CompletionStage<Answer> ifChangeable(
+            String group, String name, Map<String, Optional<Long>> joined, List<String> left, Next next) {
+        return withAccounts(
+                group,
+                joined.keySet(),
+                (now, here, known) -> ifMembersAgree(
+                        now,
+                        UserRules.withGroups(UserRules.need(now, name), joined, left, here, UserRules.everyone(known)),
+                        surveys -> {},
+                        next));
+    }
+
+    private CompletionStage<String> stillGranted(String group, String name, List<String> left) {
+        return definitions()
+                .thenApply(known -> UserRules.toLeaveElsewhere(group, name, left, known))
+                .thenApply(commands -> commands.isEmpty()
+                        ? ""
+                        : " The user stays in a Unix group while another group grants that. To end it, also run: "
+                                + String.join("; ", commands));
     }
 
     private CompletionStage<GroupUser> prepareCopy(GroupDefinition group, GroupUser user, Password password) {
@@ -129,41 +191,38 @@ public final class LocalUsers implements UserOperations {
         });
     }
 
-    private CompletionStage<GroupUser> decide(
-            Set<String> keys, BiFunction<UnixAccounts, List<GroupUser>, GroupUser> rule) {
-        return onHost((accounts, call) -> accounts.lookUp(keys, call))
-                .thenCombine(
-                        access.snapshots(),
-                        (here, groups) -> rule.apply(
-                                here,
-                                groups.stream()
-                                        .filter(known -> !known.state().destroyed())
-                                        .flatMap(known -> known.state().definition().stream())
-                                        .flatMap(group -> group.users().stream())
-                                        .toList()));
+    private CompletionStage<List<GroupDefinition>> definitions() {
+        return access.snapshots()
+                .thenApply(groups -> groups.stream()
+                        .filter(known -> !known.state().destroyed())
+                        .flatMap(known -> known.state().definition().stream())
+                        .toList());
     }
 
-    /** Asks the members for conflicting accounts, stores the user, and then sets up its account here. */
-    private CompletionStage<Answer> define(
-            GroupDefinition now,
-            GroupUser user,
-            UnaryOperator<GroupDefinition> change,
-            String done,
-            Password password,
-            Operator by) {
+    private CompletionStage<Answer> withAccounts(String group, Set<String> keys, Decision decision) {
+        return onActive(
+                group,
+                now -> onHost((accounts, call) -> accounts.lookUp(keys, call))
+                        .thenCompose(here -> definitions().thenCompose(known -> decision.run(now, here, known))));
+    }
+
+    /** Runs {@code next} unless a member has a conflicting account, or {@code check} throws. */
+    private CompletionStage<Answer> ifMembersAgree(
+            GroupDefinition now, GroupUser user, Consumer<List<SurveyView>> check, Next next) {
         return access.prerequisites
-                .surveyReachable(now.withUsers(List.of(user)))
+                .surveyReachable(RemovedUsers.probe(now, user))
                 .thenCompose(surveys -> {
                     List<Reason> obstacles = Stream.concat(
-                                    Prerequisites.toChange(now, change.apply(now), surveys).stream(),
+                                    Prerequisites.toChange(now, UserRules.replacing(now, user), surveys).stream(),
                                     surveys.stream()
                                             .flatMap(survey -> survey.findings().stream())
                                             .filter(ReasonCode.ACCOUNT_DIFFERS::isOf)
+                                            .distinct()
                                             .map(reason -> new Reason(
                                                     reason.code(),
                                                     Reason.Weight.BLOCKS,
                                                     reason.text(),
-                                                    "specify other IDs with --uid or --group NAME:ID, or, "
+                                                    "choose another name, specify other IDs with --uid or --group NAME:ID, or, "
                                                             + reason.mend())))
                             .toList();
                     if (!obstacles.isEmpty()) {
@@ -171,20 +230,36 @@ public final class LocalUsers implements UserOperations {
                                 "User " + user.name() + " cannot be set up on every member. No changes were made.",
                                 obstacles));
                     }
-                    return access.change(now.name(), change, done, by)
-                            .thenCompose(answer -> answer.exit() == ExitCode.DONE
-                                    ? setUp(now, user, password, answer)
-                                    : completedFuture(answer));
+                    check.accept(surveys);
+                    return user.adoptedGroups().isEmpty()
+                            ? next.run(now, user)
+                            : canRemember(now)
+                                    .thenCompose(can -> next.run(
+                                            now,
+                                            can
+                                                    ? user
+                                                    : new GroupUser(
+                                                            user.name(),
+                                                            user.uid(),
+                                                            user.primaryGroup(),
+                                                            user.groups(),
+                                                            user.formerGroups())));
                 });
     }
 
-    private CompletionStage<Answer> setUp(GroupDefinition group, GroupUser user, Password password, Answer done) {
-        return onHost((accounts, call) -> {
-                    accounts.create(List.of(user), call);
-                    if (group.users().stream()
-                            .anyMatch(former -> former.name().equals(user.name()) && !former.equals(user))) {
-                        accounts.endSessions(group.name(), user.name(), call);
-                    }
+    /** False during a rolling upgrade, which must not hold up a change of users. An older voter would drop the records. */
+    private CompletionStage<Boolean> canRemember(GroupDefinition group) {
+        return access.prerequisites
+                .surveyReachable(List.copyOf(group.voters()))
+                .thenApply(surveys -> surveys.stream().allMatch(survey -> survey.supports(Feature.REMOVED_USERS)));
+    }
+
+    private CompletionStage<Answer> setUp(GroupDefinition group, GroupUser user, Password password, Answer stored) {
+        if (stored.exit() != ExitCode.DONE) {
+            return completedFuture(stored);
+        }
+        return updateAccount(user.name())
+                .thenCompose(updated -> onHost((accounts, call) -> {
                     if (password instanceof Password.Typed typed) {
                         accounts.setPassword(group.name(), state(group), user.name(), typed.text(), call);
                     } else if (password instanceof Password.Copied copied) {
@@ -196,12 +271,37 @@ public final class LocalUsers implements UserOperations {
                                 user.name(),
                                 call);
                     }
-                    return done;
-                })
+                    return stored;
+                }))
                 .exceptionally(e -> Answer.of(
                         ExitCode.NEEDS_ATTENTION,
                         "user " + user.name() + " is defined, but its account is incomplete: " + cause(e).getMessage()
                                 + ". After correcting this, run: sfo user passwd " + group.name() + " " + user.name()));
+    }
+
+    /** Applies a stored change to this appliance's account before the command ends. */
+    private CompletionStage<Answer> updateAccount(String name, Answer stored) {
+        return stored.exit() != ExitCode.DONE
+                ? completedFuture(stored)
+                : updateAccount(name)
+                        .thenApply(updated -> stored)
+                        .exceptionally(e -> Answer.of(
+                                ExitCode.NEEDS_ATTENTION,
+                                "the change is stored, but user " + name + " may still have its earlier Unix groups: "
+                                        + cause(e).getMessage() + ". The agent tries again every minute"));
+    }
+
+    private CompletionStage<String> updateAccount(String name) {
+        Predicate<GroupUser> named = user -> user.name().equals(name);
+        return definitions()
+                .thenApply(known -> UserRules.kept(access.self(), known))
+                .thenCompose(kept -> onHost((accounts, call) -> {
+                    accounts.update(
+                            kept.users().stream().filter(named).toList(),
+                            kept.removed().stream().filter(named).toList(),
+                            call);
+                    return name;
+                }));
     }
 
     @Override
@@ -215,7 +315,8 @@ public final class LocalUsers implements UserOperations {
                     }
                     accounts.setPassword(group, state(now), name, password, call);
                     LOG.info("the password of user {} in group {} was changed by {}", name, group, by.user());
-                    return Answer.done("the password of user " + name + " was changed");
+                    return Answer.done(
+                            "the password of user " + name + " was changed, and its SMB sessions were ended");
                 }));
     }
 
@@ -223,17 +324,22 @@ public final class LocalUsers implements UserOperations {
     public CompletionStage<Answer> removeUser(String group, String name, Operator by) {
         String done = "user " + name
                 + " was removed. Its files and its Unix account are kept, so that nobody else gets its ID";
-        return onActive(
+        return withAccounts(
                 group,
-                now -> withPassword(now).thenCompose(names -> {
+                Set.of(name),
+                (now, here, known) -> withPassword(now).thenCompose(names -> {
                     if (!names.contains(name)) {
                         UserRules.need(now, name);
                     }
+                    Optional<GroupUser> record = UserRules.toRemember(now, name, here);
                     return onHost((accounts, call) -> {
                                 accounts.removePassword(group, state(now), name, call);
                                 return name;
                             })
-                            .thenCompose(removed -> access.change(group, d -> UserRules.without(d, name), done, by));
+                            .thenCompose(removed -> canRemember(now))
+                            .thenCompose(can -> access.change(
+                                    group, d -> UserRules.without(d, name, record.filter(any -> can)), done, by))
+                            .thenCompose(answer -> updateAccount(name, answer));
                 }));
     }
 
